@@ -27,19 +27,27 @@ forecast_replicas_lack(const struct cause *c)
 	       c->slot->trigger.failure == FAILURE_LACKING;
 }
 
+static int
+count_running_replicas(const struct report *r, int instance)
+{
+	int running = 0;
+
+	for (int node = 0; node < r->set->n_nodes; node++)
+		running +=
+		    node_report_of(r->core, &r->slot[instance], instance, node, r->now).redis ==
+		    NODE_REDIS_REPLICA;
+	return running;
+}
+
 /* Sentinel learns of replicas only from the master, so this lasts until the master is back. */
 bool
 forecast_replicas_unknown(const struct report *r, int instance)
 {
 	const struct slot *slot = &r->slot[instance];
-	int running = 0;
 
 	if (!slot->readiness.no_replica || !cause_master_is_lost(r, instance))
 		return false;
-	for (int node = 0; node < r->set->n_nodes; node++)
-		running += node_report_of(r->core, slot, instance, node, r->now).redis ==
-		           NODE_REDIS_REPLICA;
-	return running > slot->readiness.known_replicas;
+	return count_running_replicas(r, instance) > slot->readiness.known_replicas;
 }
 
 const char *
@@ -164,6 +172,8 @@ forecast_next(const struct cause *c)
 		return cause_max_loss_way_out(c);
 	if (forecast_replicas_unknown(c->report, c->index))
 		return "follow \"The Sentinels do not know the replicas\" in RUNBOOK.md, which discards any writes that the replicas lack";
+	if (known->best.copy == COPY_NONE && count_running_replicas(c->report, c->index) > 0)
+		return "let the Sentinels reach a running replica, and accept the loss of what it lacks: " READINESS_UNREACHED;
 	if (known->best.copy == COPY_NONE)
 		return force(c, &o, "start a replica, and accept the loss of what it lacks");
 	if (known->no_replica && known->best.excluded)

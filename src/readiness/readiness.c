@@ -253,6 +253,54 @@ readiness_check_sync(
 	    next);
 }
 
+/* A survey does not resolve the name of an entry that is down, so that may be any replica's. */
+static bool
+is_listed_down(const struct survey_sentinel *s, const struct svip_host *replica)
+{
+	const struct replication_candidate *c = facts_listed(s, replica);
+
+	if (c != NULL)
+		return c->down && c->priority != 0;
+	for (c = s->replica; c < s->replica + s->n_replicas && s->unannounced == 0; c++) {
+		if (c->down && c->priority != 0 && c->host.port == replica->port &&
+		    !svip_host_addr(&c->host, &(struct svip_addr){ 0 }))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Skips a replica that cannot save, which is reported as a difference, and one at another port,
+ * which may be a backup tool.
+ */
+static bool
+check_reached(const struct survey *f, const struct survey_sentinel *s,
+    const struct replication_replica *r, struct readiness *v)
+{
+	const struct replica *own = facts_answer(f, &r->host);
+
+	if (!r->online || !r->acknowledges || !is_listed_down(s, &r->host))
+		return true;
+	if ((own != NULL && own->disk_error) || facts_node(f, &r->host) == -1 ||
+	    r->host.port != f->master->port)
+		return true;
+	return readiness_refuse(v, "sentinel-unready",
+	    text_of("the replica %s follows the master, but Sentinel %s considers it down",
+	        text_host(&r->host), text_host(s->host)),
+	    READINESS_UNREACHED);
+}
+
+bool
+readiness_check_reached(
+    const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
+{
+	for (int i = 0; i < f->n_replicas; i++) {
+		if (!check_reached(f, s, &f->replica[i], v))
+			return false;
+	}
+	return true;
+}
+
 static bool
 refuse_no_replica(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
 {
@@ -260,6 +308,9 @@ refuse_no_replica(const struct survey *f, const struct survey_sentinel *s, struc
 
 	for (int node = 0; node < f->n_nodes; node++)
 		blocked |= f->node[node].blocks;
+	if (!readiness_check_reached(f, s, v))
+		return readiness_refuse(v, "no-replica",
+		    text_of("a failover would fail: %s", v->text), READINESS_UNREACHED);
 	return readiness_refuse(v, "no-replica",
 	    text_of(
 	        "a failover would fail: Sentinel %s lists no replica that is up and may be promoted",
@@ -559,6 +610,8 @@ check_replicas(const struct survey *f, struct readiness *v)
 
 		if (!s->confirms || s->tilt)
 			continue;
+		if (!f->holds && !check_reached(f, s, own, v))
+			return false;
 		if (!(f->holds ? check_successors(f, s, v)
 		               : check_known(s, &own->host, v) && check_own(f, s, v)) ||
 		    !check_takeover(f, s, v))

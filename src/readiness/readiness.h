@@ -12,6 +12,10 @@
 /* Advice has room for one command with the longest host name and paths for TLS. */
 enum { READINESS_TEXT_MAX = 384, READINESS_ADVICE_MAX = 1664 };
 
+/* What an operator can do about a replica that runs, but that Sentinel considers down. */
+#define READINESS_UNREACHED                                                                        \
+	"on that Redis, check `bind`, the firewall and «ACL LOG»; Sentinel must be able to log in, and to use the channel __sentinel__:hello"
+
 /* What an obstacle prevents. */
 enum { BLOCKS_TAKEOVER = 1, BLOCKS_HANDOVER = 2, BLOCKS_BOTH = 3, BLOCKS_WRITES = 4 };
 

@@ -545,12 +545,16 @@ has_stale_role(const struct survey *f, struct readiness *v)
 }
 
 /*
- * Checks that each standby's Redis runs. Sentinel's list cannot tell that, because it also has the
+ * Checks that each standby's Redis runs and can be reached. Sentinel's list alone cannot tell that, because it also has the
  * replicas that were removed on purpose.
  */
 static bool
 check_standbys(const struct survey *f, struct readiness *v)
 {
+	const struct survey_sentinel *s = readiness_best_informed(f);
+
+	if (s != NULL && !readiness_check_reached(f, s, v))
+		return false;
 	for (const struct survey_node *n = f->node; n < f->node + f->n_nodes; n++) {
 		if (n->redis_down && !n->master)
 			return readiness_refuse(v, "replica-down",

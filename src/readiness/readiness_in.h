@@ -19,6 +19,9 @@ bool readiness_check_master(const struct survey *f, struct readiness *v);
 bool readiness_check_enabled(const struct survey *f, struct readiness *v);
 bool readiness_check_pause(const struct survey *f, struct readiness *v);
 bool readiness_check_roles(const struct survey_sentinel *s, struct readiness *v);
+/* Checks that this Sentinel considers no node's replica down that answers the master. */
+bool readiness_check_reached(
+    const struct survey *, const struct survey_sentinel *, struct readiness *);
 /* Checks that a failover through this Sentinel could promote only an eligible replica. */
 bool readiness_check_plan(
     const struct survey *f, const struct survey_sentinel *s, enum facts_case, struct readiness *v);

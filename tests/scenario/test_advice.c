@@ -725,6 +725,21 @@ SWEEP_BY(a_blackhole_route_does_not_hide_the_only_copy, 0, 1, 1)
 	}
 }
 
+/* Sentinel gets no answer from one replica or both, which it knows by address or by name. */
+SWEEP_BY(advice_does_not_start_a_replica_that_runs, 0, 3, 1)
+{
+	start(.names = at >= 2);
+	for (int h = B + at % 2; h <= C; h++)
+		refuse(h, REDIS_PORT, BY_SENTINEL, "", "");
+	run(55000);
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl_status(h), "follows the master, but Sentinel*bind*__sentinel__:hello");
+	SAYS(svipctl_wait_ready(C, 10000), "__sentinel__:hello");
+	crash_redis(A);
+	run(5000);
+	SAYS(svipctl_status(B), "!start a replica");
+}
+
 /* ---- first lines ---- */
 
 SWEEP_BY(status_does_not_announce_sentinels_failover_when_svipd_is_quicker, 0, 2, 1)
