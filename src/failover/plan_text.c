@@ -204,7 +204,9 @@ plan_next(const struct plan_facts *f, const struct plan *p)
 	if (p->verdict == PLAN_UNLISTED)
 		return "reconnect that replica, or set replica-priority 0 on it";
 	if (p->verdict == PLAN_RIVAL && p->obstacle[p->culprit] == OBSTACLE_OTHER)
-		return "give the replica that you named the lowest replica-priority above 0, then try again";
+		return f->replica[p->target].steerable
+		           ? "give every other replica a replica-priority above 1, then try again in 10 s"
+		           : "give every other replica a greater replica-priority than the one that you named, then try again in 10 s";
 	if (unfit && f->replica[p->culprit].outside)
 		return "set replica-priority 0 on that Redis, or add its host to `nodes`";
 	if (unfit)

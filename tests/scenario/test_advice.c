@@ -740,6 +740,18 @@ SWEEP_BY(advice_does_not_start_a_replica_that_runs, 0, 3, 1)
 	SAYS(svipctl_status(B), "!start a replica");
 }
 
+STORY(advice_gets_a_handover_past_a_replica_with_priority_1)
+{
+	start();
+	tell_redis(B, "CONFIG SET replica-priority 1");
+	run(11000);
+	SAYS(svipctl_handover(A, "to=10.0.0.13"),
+	    FAILURE "*give every other replica a replica-priority above 1");
+	tell_redis(B, "CONFIG SET replica-priority 2");
+	run(10000);
+	SAYS(svipctl_handover(A, "to=10.0.0.13"), SUCCESS);
+}
+
 /* ---- first lines ---- */
 
 SWEEP_BY(status_does_not_announce_sentinels_failover_when_svipd_is_quicker, 0, 2, 1)
