@@ -754,6 +754,17 @@ STORY(advice_gets_a_handover_past_a_replica_with_priority_1)
 
 /* ---- first lines ---- */
 
+SWEEP_BY(status_does_not_say_that_a_master_without_power_runs, 0, 1900, 100)
+{
+	start(.manual = true, .conf = at < 1000 ? "lease = 1s" : "lease = 2s");
+	run(4000 + at);
+	power_off(A);
+	for (int ms = 0; ms < 4000; ms += 50) {
+		SAYS(svipctl_status(B), "!the master still runs");
+		run(50);
+	}
+}
+
 SWEEP_BY(status_does_not_announce_sentinels_failover_when_svipd_is_quicker, 0, 2, 1)
 {
 	start();
