@@ -11,9 +11,9 @@ from automatic import break_replication, call, causes
 from cluster import REPO
 from netns import eventually, now
 from outages import FailoverWatch
-from procedures import CONF, PAGES, SAFE, begin, fill, on_hosts, served, untyped, whole_again
+from procedures import ASKPASS, CONF, PAGES, SAFE, begin, fill, on_hosts, served, untyped, whole_again
 from resp import RespError
-from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, needs_systemd, recipes, servers, write
+from servers import REDIS_PASSWORD, needs_systemd, recipes, servers, write
 
 pytestmark = [pytest.mark.root, needs_systemd]
 
@@ -151,6 +151,78 @@ def test_restarts_and_stops_of_everything_keep_the_data(make_cluster, product):
 
 
 @on_hosts
+def test_an_edit_of_redis_conf_survives_the_restarts_only_if_it_follows_the_handover(make_cluster, product):
+    c, *hosts = begin(make_cluster, product, SAFE)
+    for value, hands_over_first in ("201", True), ("202", True), ("203", False):
+        master = served(c)
+        in_turn = sorted(hosts, key=lambda host: host.name == master)
+        for host in in_turn:
+            if host.name == master and hands_over_first:
+                host.follows("Restart Redis everywhere", 1)
+            host.sh(f"echo acllog-max-len {value} >>/etc/$R/$R.conf")
+            host.follows("Restart Redis everywhere")
+        loaded = [call(c, host.name, "CONFIG", "GET", "acllog-max-len")[1] == value for host in in_turn]
+        stored = [f"acllog-max-len {value}" in host.sh("cat /etc/$R/$R.conf") for host in in_turn]
+        assert loaded == stored == [True, True, hands_over_first]
+    assert c.epoch() == 3
+
+
+@on_hosts
+def test_a_timer_moves_the_master_back_to_the_preferred_host_unless_that_is_in_maintenance(make_cluster, product):
+    c, h1, h2, h3 = begin(make_cluster, product, SAFE)
+    writer = c.writer(rate=50)
+    h1.repeats("Prefer one host")
+    h1.sh("systemctl start svipd-prefer.service")
+    eventually(lambda: "runs the master already" in h1.journal(), h1.journal, every=1)
+    assert (served(c), c.epoch()) == ("h1", 0)
+
+    h1.type("svipctl maintenance on")
+    h1.type("svipctl handover --all")
+    eventually(lambda: call(c, "h1", "ROLE")[3:4] == ["connected"], "h1 is a replica", patience=40)
+    hosts = {"h2": h2, "h3": h3}
+    hosts[served(c)].type("svipctl wait-ready 300")
+    h1.sh("systemctl start svipd-prefer.service")
+    assert served(c) != "h1" and c.epoch() == 1
+
+    h1.type("svipctl auto-failover pause")
+    h1.type("svipctl maintenance off")
+    eventually(lambda: c.holders() == {"h1"}, h1.journal, patience=200, every=1)
+    writer.wait_writing()
+    with c.redis("h1") as r:
+        assert writer.lost(r) == 0
+
+
+@on_hosts
+def test_a_reset_makes_the_sentinels_forget_a_replica_and_a_sentinel(make_cluster, product):
+    c, *hosts = begin(make_cluster, product)
+    stale = f"sentinel known-replica mymaster 127.0.0.1 6379\nsentinel known-sentinel mymaster {c.address('client')} 26379 {'a' * 40}"
+    hosts[1].sh(f"systemctl stop $R-sentinel; echo '{stale}' >>/etc/$R/sentinel.conf; systemctl start $R-sentinel")
+    hosts[0].reports("listed twice.*Reset the Sentinels")
+    hosts[1].follows("Reset the Sentinels", says="NOAUTH", status=1)
+    for host in *hosts, hosts[1]:
+        host.follows("Reset the Sentinels", own=ASKPASS)
+    assert [(view["replicas"], view["sentinels"]) for view in c.views().values()] == [(2, 3)] * 3
+    for name in c.nodes:
+        eventually(lambda: c.svipctl(name, "health").returncode == 0, lambda: causes(c, name), patience=70, every=1)
+    assert (served(c), c.epoch()) == ("h1", 0)
+    whole_again(c, hosts, ["old"])
+
+
+@on_hosts
+def test_the_append_only_file_keeps_transactions_although_the_default_user_is_disabled(make_cluster, product):
+    c, h1, h2, h3 = begin(make_cluster, product, redis="")
+    for host in h3, h2, h1:  # Only the file of h1 can bring the data back.
+        host.sh("systemctl stop svipd $R-sentinel")
+    cli = "$R-cli --no-auth-warning --user sentinel --pass its-own"
+    h1.sh(f"{cli} -e ACL SETUSER default reset")
+    h1.type("$R-cli ACL SETUSER default '~*' '&*' +@all", "^OK", own={"$R-cli": cli})
+    h1.follows("Turn on the append-only file", says="^OK OK exit", own={"$R-cli": cli})
+    h1.sh(f"printf '%s\\n' MULTI 'SET a 1' 'SET b 1' EXEC | {cli}; systemctl restart $R-server")
+    assert h1.sh(f"{cli} EXISTS old a b").strip() == "3"
+    assert "user default off" in h1.sh(f"{cli} ACL LIST")
+
+
+@on_hosts
 def test_the_append_only_file_is_turned_on_and_a_crash_meanwhile_loses_nothing(make_cluster, product):
     c, h1, h2, h3 = begin(make_cluster, product, redis="")
     written = fill(c, "h1", "key")
@@ -184,7 +256,7 @@ def test_settings_and_passwords_are_changed(make_cluster, product):
     h1, h2, h3 = hosts
     for host in hosts:
         write(host.path("/etc/pam.d/runuser"), "auth sufficient pam_rootok.so\nsession required pam_permit.so\n")
-        host.repeats("Shorten the outage", says="OK", own={"env -u": f"echo {SENTINEL_PASSWORD} | env -u", " -e ": " -e --askpass "})
+        host.repeats("Shorten the outage", says="OK", own=ASKPASS)
 
     for fence in "nftables", "required":
         edit = f"sed -i -e '/^fence/d' -e '/^cluster/a fence = {fence}'"

@@ -12,8 +12,8 @@ from automatic import break_replication, call, causes, firewall, info
 from certificates import Authority
 from cluster import SENTINEL_PORT
 from netns import eventually
-from procedures import CONF, SAFE, begin, fill, on_hosts, served, untyped, whole_again
-from servers import SENTINEL_PASSWORD, write
+from procedures import ASKPASS, CONF, SAFE, begin, fill, on_hosts, served, untyped, whole_again
+from servers import write
 
 
 @pytest.mark.ci
@@ -122,7 +122,7 @@ def test_a_failover_is_pending_and_then_overdue(make_cluster, product):
     h1.reports("^! svipd has paused writes[^!]*next: cancel it: follow .A failover is pending.*failover-timeout 180000")
     leader = re.search(r"pending on Sentinel (\S+):", h1.sh("svipctl -j status || :"))[1]
     host, = (host for host in (h1, h2, h3) if c.address(host.name) == leader)
-    host.repeats("A failover is pending", says="OK.*OK", own={"env -u": f"echo {SENTINEL_PASSWORD} | env -u", " -e ": " -e --askpass "})
+    host.repeats("A failover is pending", says="OK.*OK", own=ASKPASS)
     assert served(c) == "h1"
 
     h1.type("svipctl auto-failover pause")
@@ -359,6 +359,42 @@ def test_the_sentinels_forget_the_replicas_and_the_master_dies(make_cluster, pro
     eventually(lambda: info(c, "h1").get("master_link_status") == "up", "h1 is a replica", patience=90, every=2)
     assert served(c, *keys) == master
     whole_again(c, (h1, h2, h3), keys)
+
+
+@on_hosts
+def test_a_second_name_for_the_master_is_removed(make_cluster, product):
+    c, h1, h2, h3 = begin(make_cluster, product)
+    for name in "h2", "h3":
+        with c.redis(name, SENTINEL_PORT) as s:
+            s.call("SENTINEL", "MONITOR", "spare", c.address("h1"), 6379, 2)
+    h1.reports("under the name spare.*A Redis is monitored twice")
+    own = {**ASKPASS, "OTHER-NAME": "spare"}
+    for host in h2, h3:
+        host.follows("A Redis is monitored twice", says="OK", own=own)
+    for host in h1, h2, h3:
+        host.follows("A Redis is monitored twice", says="No such master", status=1, own=own)
+    eventually(lambda: c.svipctl("h1", "health").returncode == 0, lambda: causes(c, "h1"), patience=40, every=1)
+    whole_again(c, (h1, h2, h3), ["old"])
+
+
+@on_hosts
+@pytest.mark.parametrize("redis", ["", SAFE], ids=["snapshot", "append-only file"])
+def test_replicas_that_have_rejected_commands_copy_the_data_again(make_cluster, product, redis):
+    c, h1, h2, h3 = begin(make_cluster, product, redis)
+    for host in h2, h3:
+        host.sh("echo rename-command LPUSH hidden >>/etc/$R/$R.conf")
+        host.follows("Restart Redis everywhere")
+    h1.type("svipctl wait-ready")
+    call(c, "h1", "LPUSH", "rejected", "1")
+    h1.reports("A replica has rejected commands")
+    h1.follows("A replica has rejected commands", says="^not a connected replica", status=1)
+    for host in h2, h3:
+        assert not call(c, host.name, "EXISTS", "rejected")
+        host.sh("sed -i /^rename-command/d /etc/$R/$R.conf")
+        host.repeats("A replica has rejected commands")
+    eventually(lambda: c.svipctl("h1", "health").returncode == 0, lambda: causes(c, "h1"), patience=40, every=1)
+    assert c.epoch() == 0
+    whole_again(c, (h1, h2, h3), ["rejected"])
 
 
 @on_hosts
