@@ -223,12 +223,12 @@ handover_any(const struct ctl_request *r)
 
 /* Returns the reply to wait-ready. `pending` means that a measurement is not complete. */
 static char *
-verdict(const char *name, bool ready, bool pending, const char *cause, const char *text,
+verdict(const char *name, bool ready, bool pending, enum cause_code cause, const char *text,
     const char *next)
 {
 	return report_text(advice_json_put(
 	    json_pack("{s:s, s:b, s:b, s:o, s:o}", "name", name, "ready", ready, "pending", pending,
-	        "cause", report_string(cause), "text", report_string(text)),
+	        "cause", report_string(cause_code_word(cause)), "text", report_string(text)),
 	    "next", next[0] != '\0' ? next : NULL));
 }
 
@@ -254,14 +254,14 @@ contradiction(const char *name)
 			continue;
 		c = problems_unreachable(r, i, &probing);
 		if (c != NULL)
-			return verdict(name, false, false, c->word, c->text, c->next);
+			return verdict(name, false, false, c->code, c->text, c->next);
 		if (many || r->set->n_nodes == 1)
 			break;
 		why = readiness_report_unmeasured(r, i);
 		if (why != NULL)
-			return verdict(name, false, true, "master-unknown", why, "");
+			return verdict(name, false, true, CODE_MASTER_UNKNOWN, why, "");
 		if (probing)
-			return verdict(name, false, true, "measuring",
+			return verdict(name, false, true, CODE_MEASURING,
 			    "no other node has reached the VIP as a client yet", "try again");
 	}
 	return NULL;

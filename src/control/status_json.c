@@ -503,7 +503,7 @@ cause_list(const struct causes *all)
 		const struct cause *c = &all->cause[i];
 
 		one = json_object();
-		put_text(one, "cause", c->word);
+		put_text(one, "cause", cause_code_word(c->code));
 		put_text(one, "severity", cause_severity_word(c->severity));
 		put_text(one, "text", c->text);
 		put_next(one, c->next);

@@ -3,8 +3,6 @@
  * Diagnoses faults on other hosts, above all on the master's. Must not blame a host because of one
  * observation: heartbeats, the Sentinels and the host's own report have to agree.
  */
-#include <string.h>
-
 #include "cause_in.h"
 
 /* ---- a host that is gone ---- */
@@ -16,21 +14,15 @@
 static bool
 no_sign_of_life(const struct sentinel_status *st)
 {
-	static const char *const states[] = { "timeout", "connect-timeout", "unreachable",
-		"blackhole" };
-
-	for (size_t i = 0; !st->up && i < sizeof(states) / sizeof(states[0]); i++) {
-		if (strcmp(st->state ?: "", states[i]) == 0)
-			return true;
-	}
-	return false;
+	return !st->up && (st->why == RCONN_TIMEOUT || st->why == RCONN_CONNECT_TIMEOUT ||
+	                      st->why == RCONN_UNREACHABLE || st->why == RCONN_BLACKHOLE);
 }
 
 bool
 cause_is_blackholed(const struct report *r, int node)
 {
 	for (int s = 0; s < r->core->conf.n_sentinels; s++) {
-		if (strcmp(r->sentinel[s].state ?: "", "blackhole") == 0 &&
+		if (r->sentinel[s].why == RCONN_BLACKHOLE &&
 		    master_view_node(r->set, &r->set->sentinel[s]) == node)
 			return true;
 	}

@@ -25,8 +25,8 @@ entry_of(const struct cause *c, svip_ms now, bool create)
 	struct entry *free = NULL;
 	char name[sizeof(free->name)];
 
-	snprintf(name, sizeof(name), "%s%s%s", c->word, c->about != CAUSE_OF_NODE ? " of " : "",
-	    cause_whose(c));
+	snprintf(name, sizeof(name), "%s%s%s", cause_code_word(c->code),
+	    c->about != CAUSE_OF_NODE ? " of " : "", cause_whose(c));
 	for (int i = 0; i < CAUSES_MAX; i++) {
 		if (strcmp(entry[i].name, name) == 0)
 			return &entry[i];
@@ -43,10 +43,10 @@ entry_of(const struct cause *c, svip_ms now, bool create)
 static void
 say(struct entry *e, const struct cause *c)
 {
-	const struct log_field fields[] = { { "SVIPD_CAUSE", c->word },
+	const struct log_field fields[] = { { "SVIPD_CAUSE", cause_code_word(c->code) },
 		{ "SVIPD_SEVERITY", cause_severity_word(c->severity) } };
-	const char *line =
-	    text_of("%s: %s%s", c->word, c->text, c->next[0] != '\0' ? "; next: " : "");
+	const char *line = text_of(
+	    "%s: %s%s", cause_code_word(c->code), c->text, c->next[0] != '\0' ? "; next: " : "");
 	const char *next = markup_plain(c->next);
 
 	if (next[0] != '\0' && strlen(line) + strlen(next) >= LOG_SINK_LINE_MAX)

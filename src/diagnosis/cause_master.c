@@ -315,7 +315,7 @@ cause_replica_stranded(struct cause *c)
 	if (named.up < core_majority(c->core) || cause_master_is_lost(c->report, c->index))
 		return false;
 	c->decisive =
-	    writes->state >= FINDING_SUSPECTED && strcmp(writes->cause, "writes-min-replicas") == 0;
+	    writes->state >= FINDING_SUSPECTED && writes->cause == CODE_WRITES_MIN_REPLICAS;
 	cause_next(c, "%s", discard_step(c, DISCARD_FOLLOW, "point it at the master"));
 	return cause_say(c,
 	    "%s: the local Redis still follows a former master, %s, and svipd may not point it at %s, because %s",

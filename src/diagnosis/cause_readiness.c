@@ -2,8 +2,6 @@
 /*
  * Turns the confirmed findings of the periodic readiness check (readiness/readiness.h) into causes.
  */
-#include <string.h>
-
 #include "cause_in.h"
 #include "readiness_report.h"
 
@@ -21,14 +19,14 @@ finding(struct cause *c, enum readiness_aspect aspect)
 
 	if (f->state != FINDING_CONFIRMED || !readiness_report_current(c->report, c->index))
 		return false;
-	c->word = f->cause;
-	c->redundancy = strcmp(f->cause, "sentinel-majority") == 0 ||
-	                (aspect == READINESS_REPLICAS && strcmp(f->cause, "replica-behind") != 0 &&
-	                    strcmp(f->cause, "replica-stalled") != 0);
+	c->code = f->cause;
+	c->redundancy = f->cause == CODE_SENTINEL_MAJORITY ||
+	                (aspect == READINESS_REPLICAS && f->cause != CODE_REPLICA_BEHIND &&
+	                    f->cause != CODE_REPLICA_STALLED);
 	if (f->note && (f->blocks & BLOCKS_TAKEOVER) == 0)
 		c->severity = CAUSE_NOTE;
 	cause_next(c, "%s", words->advice);
-	if (strcmp(f->cause, "replica-stalled") == 0)
+	if (f->cause == CODE_REPLICA_STALLED)
 		cause_next(c, "%s; %s", words->advice,
 		    discard_step(c, DISCARD_RESYNC,
 		        "if the ping works and the replica is not paused, replace its data by a full resync, which needs no restart"));
@@ -57,7 +55,7 @@ cause_readiness_commands(struct cause *c)
 {
 	/* A Redis that rejects the login refuses the pause too, whatever its ACL says. */
 	return finding(c, READINESS_COMMANDS) &&
-	       (strcmp(c->word, "cannot-pause") != 0 || cause_error(c) != ERROR_PASSWORD);
+	       (c->code != CODE_CANNOT_PAUSE || cause_error(c) != ERROR_PASSWORD);
 }
 
 /* Reports the finding about the replicas, unless another cause is more exact. */
@@ -65,7 +63,7 @@ bool
 cause_readiness_replicas(struct cause *c)
 {
 	return !cause_replica_virtual(c) && finding(c, READINESS_REPLICAS) &&
-	       (strcmp(c->word, "replica-down") != 0 || c->slot->errors->redis_error[0] == '\0');
+	       (c->code != CODE_REPLICA_DOWN || c->slot->errors->redis_error[0] == '\0');
 }
 
 bool

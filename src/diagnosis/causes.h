@@ -6,6 +6,7 @@
 #ifndef DIAGNOSIS_CAUSES_H
 #define DIAGNOSIS_CAUSES_H
 
+#include "util/cause_code.h"
 #include "util/text.h"
 #include "why.h"
 
@@ -21,7 +22,7 @@ enum cause_severity { CAUSE_NOTE, CAUSE_WARNING, CAUSE_CRITICAL };
 enum cause_about { CAUSE_OF_NODE, CAUSE_OF_INSTANCE, CAUSE_OF_SENTINEL, CAUSE_OF_PEER };
 
 struct cause {
-	const char *word; /* the cause's code in JSON and metrics; never changes */
+	enum cause_code code;
 	enum cause_severity severity;
 	enum cause_about about;
 	int index; /* in core->inst, set->sentinel or set->node; CAUSE_OF_NODE: usually 0 */

@@ -394,7 +394,7 @@ put_causes(struct table *t, const struct report *r)
 
 	for (int i = 0; i < all->n; i++) {
 		const struct cause *c = &all->cause[i];
-		const char *name = c->about == CAUSE_OF_PEER ? "peer" : c->word;
+		const char *name = c->about == CAUSE_OF_PEER ? "peer" : cause_code_word(c->code);
 
 		if (c->severity == CAUSE_NOTE)
 			add_note(t, name, c->text, c->next, NULL);

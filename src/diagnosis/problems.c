@@ -15,30 +15,25 @@ static struct {
 	struct outage outage[CAUSES_MAX];
 	int n, vips[CAUSES_MAX];
 	/* The following fields record which causes an outage or a dead host already explains. */
-	/* Per instance: the code of its outage's root cause, or NULL if it has no outage. */
-	const char *root[SVIP_INSTANCES_MAX];
+	/* Per instance: the code of its outage's root cause, or CODE_NONE if it has no outage. */
+	enum cause_code root[SVIP_INSTANCES_MAX];
 	uint32_t nodes, sentinels, hosts_down;
 	struct cause pause; /* the most severe "writes-paused" cause */
 	int paused;         /* number of instances whose writes are paused */
 } p;
 
-static bool
-is(const struct cause *c, const char *word)
-{
-	return strcmp(c->word, word) == 0;
-}
-
 /* Returns true if the cause is about the Sentinels together, and a listed fault explains it. */
 static bool
 follows_from_a_sentinel(const struct cause *c)
 {
-	if (!is(c, "sentinel-missing") && !is(c, "sentinel-majority") &&
-	    !is(c, "sentinel-quorum") && !is(c, "sentinel-votes") && !is(c, "sentinel-unready"))
+	if (c->code != CODE_SENTINEL_MISSING && c->code != CODE_SENTINEL_MAJORITY &&
+	    c->code != CODE_SENTINEL_QUORUM && c->code != CODE_SENTINEL_VOTES &&
+	    c->code != CODE_SENTINEL_UNREADY)
 		return false;
 	for (const struct cause *k = p.list.cause; k < p.list.cause + p.list.n; k++) {
-		if ((k->about == CAUSE_OF_SENTINEL || is(k, "unknown-master") ||
-		        is(k, "host-down")) &&
-		    k->severity >= c->severity && !is(k, c->word))
+		if ((k->about == CAUSE_OF_SENTINEL || k->code == CODE_UNKNOWN_MASTER ||
+		        k->code == CODE_HOST_DOWN) &&
+		    k->severity >= c->severity && k->code != c->code)
 			return true;
 	}
 	return false;
@@ -48,16 +43,16 @@ static bool
 is_symptom(const struct cause *c)
 {
 	static struct cause exact;
-	const char *root;
+	enum cause_code root;
 	int node;
 
 	switch (c->about) {
 	case CAUSE_OF_NODE:
 		return false;
 	case CAUSE_OF_PEER:
-		if (is(c, "peer-silent") && (p.hosts_down >> c->index & 1) != 0)
+		if (c->code == CODE_PEER_SILENT && (p.hosts_down >> c->index & 1) != 0)
 			return true;
-		return (p.nodes >> c->index & 1) != 0 && !is(c, "config-differs");
+		return (p.nodes >> c->index & 1) != 0 && c->code != CODE_CONFIG_DIFFERS;
 	case CAUSE_OF_SENTINEL:
 		node = master_view_node(c->set, &c->set->sentinel[c->index]);
 		return (p.sentinels >> c->index & 1) != 0 ||
@@ -65,25 +60,25 @@ is_symptom(const struct cause *c)
 	case CAUSE_OF_INSTANCE:
 		break;
 	}
-	if (is(c, "replica-behind") &&
+	if (c->code == CODE_REPLICA_BEHIND &&
 	    (causes_look(c->report, cause_replica_upstream, c->index, &exact) ||
 	        causes_look(c->report, cause_redis_apart, c->index, &exact)))
 		return true;
 	root = p.root[c->index];
 	if (c->redundancy)
-		return root != NULL || p.hosts_down != 0;
-	if (root == NULL)
+		return root != CODE_NONE || p.hosts_down != 0;
+	if (root == CODE_NONE)
 		return false;
-	return is(c, root) || c->follows ||
-	       ((strcmp(root, "master-dead") == 0 || strcmp(root, "max-data-loss") == 0) &&
-	           (is(c, "clients") ||
+	return c->code == root || c->follows ||
+	       ((root == CODE_MASTER_DEAD || root == CODE_MAX_DATA_LOSS) &&
+	           (c->code == CODE_CLIENTS ||
 	               (c->local && cause_master_node(c->report, c->index) == c->core->conf.self)));
 }
 
 static void
 add_unless_symptom(const struct cause *c)
 {
-	if (is(c, "writes-paused")) {
+	if (c->code == CODE_WRITES_PAUSED) {
 		if (p.paused++ == 0 || c->severity > p.pause.severity)
 			p.pause = *c;
 	} else if (!is_symptom(c) && !follows_from_a_sentinel(c)) {
@@ -142,7 +137,7 @@ leave_one_step(void)
 static void
 add_outage(const struct outage *o)
 {
-	p.root[o->cause.index] = o->cause.word;
+	p.root[o->cause.index] = o->cause.code;
 	/*
 	 * If this host's link is down and all other hosts seem dead, hide their faults as symptoms
 	 * of this outage.
@@ -155,7 +150,7 @@ add_outage(const struct outage *o)
 	for (int k = 0; k < p.n && o->shared; k++) {
 		const struct outage *other = &p.outage[k];
 
-		if (is(&other->cause, o->cause.word) && other->effect == o->effect &&
+		if (other->cause.code == o->cause.code && other->effect == o->effect &&
 		    other->cause.severity == o->cause.severity && other->nodes == o->nodes &&
 		    other->sentinels == o->sentinels && other->cause.urgent == o->cause.urgent) {
 			p.vips[k]++;
@@ -163,7 +158,7 @@ add_outage(const struct outage *o)
 		}
 	}
 	if (p.n == CAUSES_MAX) { /* no room: list the outage's causes singly */
-		p.root[o->cause.index] = NULL;
+		p.root[o->cause.index] = CODE_NONE;
 		return;
 	}
 	p.vips[p.n] = 1;
@@ -234,7 +229,7 @@ problems_find(const struct report *r)
 	for (int node = 0; node < r->core->conf.n_nodes; node++)
 		p.hosts_down |= (uint32_t)cause_host_is_down(r, node) << node;
 	CORE_EACH(i, r->core) {
-		p.root[i] = NULL;
+		p.root[i] = CODE_NONE;
 		if ((r->name == NULL || strcmp(r->name, r->slot[i].conf->name) == 0) &&
 		    outage_find(r, i, &o))
 			add_outage(&o);

@@ -38,7 +38,8 @@ static const char unmeasured[] = "the first measurement is not complete";
 
 struct summary {
 	enum grade verdict;
-	const char *cause, *text, *next;
+	enum cause_code cause;
+	const char *text, *next;
 	/*
 	 * Sets of BLOCKS_* bits: `blocked` is what cannot work, and `open` is what is not known
 	 * yet.
@@ -74,7 +75,8 @@ readiness_report_unmeasured(const struct report *r, int instance)
 }
 
 static void
-worsen(struct summary *s, enum grade verdict, const char *cause, const char *text, const char *next)
+worsen(struct summary *s, enum grade verdict, enum cause_code cause, const char *text,
+    const char *next)
 {
 	if (verdict <= s->verdict)
 		return;
@@ -101,10 +103,10 @@ add_finding(struct summary *s, const struct slot *slot, enum readiness_aspect as
 	}
 	s->open |= aspect == READINESS_WRITES ? BLOCKS_WRITES : BLOCKS_BOTH;
 	if (words->text[0] == '\0')
-		worsen(s, CHECKING, NULL, unmeasured, NULL);
+		worsen(s, CHECKING, CODE_NONE, unmeasured, NULL);
 	else
-		worsen(
-		    s, f->state == FINDING_SUSPECTED ? CHECKING : UNKNOWN, NULL, words->text, NULL);
+		worsen(s, f->state == FINDING_SUSPECTED ? CHECKING : UNKNOWN, CODE_NONE,
+		    words->text, NULL);
 }
 
 /*
@@ -116,10 +118,10 @@ add_present(struct summary *s, const struct report *r, int instance)
 {
 	if (r->slot[instance].handover_runs || report_master(r, instance).failing != 0) {
 		s->open |= BLOCKS_BOTH;
-		worsen(s, CHECKING, NULL, "a failover is in progress", NULL);
+		worsen(s, CHECKING, CODE_NONE, "a failover is in progress", NULL);
 	} else if (!r->core->conf.observe && core_holder(r->core, instance, r->now) == -1) {
 		s->open |= BLOCKS_BOTH;
-		worsen(s, NOT_READY, NULL, "no node reports holding the VIP", "«svipctl why»");
+		worsen(s, NOT_READY, CODE_NONE, "no node reports holding the VIP", "«svipctl why»");
 	}
 }
 
@@ -128,15 +130,15 @@ summarize(const struct report *r, int instance, struct summary *s)
 {
 	*s = (struct summary){ .verdict = READY };
 	if (r->core->conf.n_nodes == 1)
-		worsen(s, NOT_READY, "single-node", "`nodes` lists no other host", NULL);
+		worsen(s, NOT_READY, CODE_SINGLE_NODE, "`nodes` lists no other host", NULL);
 	else if (report_master(r, instance).up < core_majority(r->core))
-		worsen(s, NOT_READY, NULL, "no majority of the Sentinels confirms a master",
+		worsen(s, NOT_READY, CODE_NONE, "no majority of the Sentinels confirms a master",
 		    "«svipctl sentinels»");
 	if (s->verdict == NOT_READY)
 		s->blocked = BLOCKS_BOTH;
 	if (!readiness_report_current(r, instance)) {
 		s->open = BLOCKS_BOTH | BLOCKS_WRITES;
-		worsen(s, CHECKING, NULL, unmeasured, NULL);
+		worsen(s, CHECKING, CODE_NONE, unmeasured, NULL);
 		return;
 	}
 	for (int a = 0; a < READINESS_ASPECTS; a++)
@@ -144,13 +146,13 @@ summarize(const struct report *r, int instance, struct summary *s)
 	add_present(s, r, instance);
 	if (report_name_unusable(r, instance)) {
 		s->open |= BLOCKS_BOTH;
-		worsen(s, DEGRADED, "host-name",
+		worsen(s, DEGRADED, CODE_HOST_NAME,
 		    "the VIP may not follow a failover in time, because a host name identifies no node",
 		    "«svipctl status»");
 	}
 	if (r->slot[instance].network.apart) {
 		s->blocked |= BLOCKS_BOTH;
-		worsen(s, NOT_READY, "wrong-interface",
+		worsen(s, NOT_READY, CODE_WRONG_INTERFACE,
 		    "the VIP is configured on the wrong interface", "«svipctl status»");
 	}
 }
@@ -260,6 +262,6 @@ readiness_report_put(json_t *object, const struct report *r, int instance)
 	            answer(&s, BLOCKS_HANDOVER), "writable", answer(&s, BLOCKS_WRITES),
 	            "replicas_in_sync", number(current ? status->in_sync : -1), "takeover_ms",
 	            number(ms), "checked_ms", number(current ? r->now - status->checked : -1),
-	            "cause", s.cause, "text", s.text),
+	            "cause", cause_code_word(s.cause), "text", s.text),
 	        "next", s.next));
 }

@@ -12,7 +12,7 @@
 
 /* Records an obstacle. Always returns false, because the checks return true for "no obstacle". */
 bool
-readiness_refuse(struct readiness *v, const char *cause, const char *text, const char *next)
+readiness_refuse(struct readiness *v, enum cause_code cause, const char *text, const char *next)
 {
 	v->cause = cause;
 	text_fit(v->text, sizeof(v->text), text);
@@ -25,16 +25,16 @@ check_nodes(const struct survey *f, struct readiness *v)
 {
 	if (f->handover_runs)
 		return readiness_refuse(
-		    v, "failover-running", "a handover is in progress", "wait for it");
+		    v, CODE_FAILOVER_RUNNING, "a handover is in progress", "wait for it");
 	if (f->holder == NULL)
 		return readiness_refuse(
-		    v, "no-holder", "no node reports holding the address", "«svipctl why»");
+		    v, CODE_NO_HOLDER, "no node reports holding the address", "«svipctl why»");
 	if (!f->holds && f->node[f->self].unfit != NULL)
-		return readiness_refuse(v, "node-unfit",
+		return readiness_refuse(v, CODE_NODE_UNFIT,
 		    text_of("this node could not take the address: %s", f->node[f->self].unfit),
 		    "«svipctl status»");
 	if (!f->holds && f->node[f->self].refuses_clients)
-		return readiness_refuse(v, "node-unfit",
+		return readiness_refuse(v, CODE_NODE_UNFIT,
 		    "if this node held the VIP, clients would be refused: nothing would listen at that address",
 		    "«svipctl status»");
 	return true;
@@ -61,7 +61,7 @@ check_votes(const struct survey *f, const struct survey_sentinel *s, struct read
 	if (s->remaining >= votes_needed(s))
 		return true;
 	if (s->voters < f->n_sentinels || s->unreached != NULL)
-		return readiness_refuse(v, "sentinel-votes",
+		return readiness_refuse(v, CODE_SENTINEL_VOTES,
 		    text_of(
 		        "if %s failed, Sentinel %s could not win the election for a failover: it needs %d votes and would get %d, because %s",
 		        f->subject, who, votes_needed(s), s->remaining,
@@ -72,7 +72,7 @@ check_votes(const struct survey *f, const struct survey_sentinel *s, struct read
 		    text_of(
 		        "on that Sentinel: «SENTINEL SENTINELS %s»; check the others' announce-ip, announce-port, passwords and firewalls; if one is gone permanently, follow \"Reset the Sentinels\" in OPERATE.md",
 		        name));
-	return readiness_refuse(v, "sentinel-quorum",
+	return readiness_refuse(v, CODE_SENTINEL_QUORUM,
 	    text_of(
 	        "if %s failed, Sentinel could not fail over: that needs %d of the %d Sentinels (the quorum of %s is %d), and only %d would be left",
 	        f->subject, votes_needed(s), s->voters, who, s->monitor.quorum, s->remaining),
@@ -109,7 +109,7 @@ readiness_check_election(const struct survey *f, struct readiness *v)
 	if (loser != NULL)
 		return check_votes(f, loser, v);
 	return tilt == NULL ||
-	       readiness_refuse(v, "sentinel-tilt",
+	       readiness_refuse(v, CODE_SENTINEL_TILT,
 	           text_of(
 	               "if %s failed, too few Sentinels could start a failover, because Sentinel %s is in TILT mode",
 	               f->subject, text_host(tilt->host)),
@@ -129,7 +129,7 @@ readiness_check_majority(const struct survey *f, struct readiness *v)
 	}
 	if (remaining >= f->majority)
 		return true;
-	return readiness_refuse(v, "sentinel-majority",
+	return readiness_refuse(v, CODE_SENTINEL_MAJORITY,
 	    text_of(
 	        "if %s failed, no node could acquire the VIP: that needs %d of the %d Sentinels, and only %d would be left%s",
 	        f->subject, f->majority, f->n_sentinels, remaining,
@@ -153,7 +153,7 @@ check_sentinels(const struct survey *f, struct readiness *v)
 
 	for (const struct survey_sentinel *s = f->sentinel; s < end; s++) {
 		if (s->failing)
-			return readiness_refuse(v, "failover-running",
+			return readiness_refuse(v, CODE_FAILOVER_RUNNING,
 			    text_of("Sentinel %s is running a failover", text_host(s->host)),
 			    "wait for it; Sentinel ends it within its failover-timeout");
 	}
@@ -164,18 +164,18 @@ check_sentinels(const struct survey *f, struct readiness *v)
 			continue;
 		v->pending = !s->answered && f->measuring;
 		if (!s->answered)
-			return readiness_refuse(v, "sentinel-unready",
+			return readiness_refuse(v, CODE_SENTINEL_UNREADY,
 			    text_of("Sentinel %s has not listed the replicas", text_host(s->host)),
 			    "«svipctl sentinels»; its ACL must allow SENTINEL REPLICAS");
 		if (s->no_quorum[0] != '\0')
-			return readiness_refuse(v, "sentinel-unready",
+			return readiness_refuse(v, CODE_SENTINEL_UNREADY,
 			    text_of("Sentinel %s could not fail over: %s", text_host(s->host),
 			        s->no_quorum),
 			    "«svipctl sentinels»");
 		active++;
 	}
 	return active > 0 ||
-	       readiness_refuse(v, "sentinel-unready", "all Sentinels are in TILT mode",
+	       readiness_refuse(v, CODE_SENTINEL_UNREADY, "all Sentinels are in TILT mode",
 	           "wait: TILT ends 30 s after the last clock step or stall");
 }
 
@@ -204,7 +204,7 @@ refuse_disconnected(
 	const char *text = text_of("%s is not connected to the master", who);
 
 	if (f->upstream.port != 0)
-		return readiness_refuse(v, "replica-behind",
+		return readiness_refuse(v, CODE_REPLICA_BEHIND,
 		    text_of("%s, which is a replica itself: it follows %s", text,
 		        text_host(&f->upstream)),
 		    "on the master's host: «svipctl status»");
@@ -214,13 +214,13 @@ refuse_disconnected(
 	}
 	if (c != NULL && !c->down &&
 	    (c->master || (c->follows.id != 0 && c->follows.id != svip_host_id(f->master))))
-		return readiness_refuse(v, "replica-behind",
+		return readiness_refuse(v, CODE_REPLICA_BEHIND,
 		    c->master ? text_of("%s: it is a master itself", text)
 		              : text_of("%s: it follows %s", text, c->follows.text),
 		    text_of(
 		        "unless Sentinel corrects that soon, or it is intended, on %s: «svipctl status»",
 		        replica->name));
-	return readiness_refuse(v, "replica-behind", text,
+	return readiness_refuse(v, CODE_REPLICA_BEHIND, text,
 	    text_of(
 	        "%s, its log or the master's says why it cannot sync (NOAUTH or WRONGPASS: masterauth or masteruser is missing or wrong)",
 	        c != NULL && !c->down && c->follows.id != 0
@@ -242,11 +242,11 @@ readiness_check_sync(
 	v->progressing = !r->online;
 	if (!r->online)
 		return readiness_refuse(
-		    v, "replica-behind", text_of("%s is in a full resync", who), next);
+		    v, CODE_REPLICA_BEHIND, text_of("%s is in a full resync", who), next);
 	if (readiness_in_sync(f, r))
 		return true;
 	v->pending = f->measuring;
-	return readiness_refuse(v, "replica-behind",
+	return readiness_refuse(v, CODE_REPLICA_BEHIND,
 	    text_of("%s is not in sync: it has acknowledged offset %" PRIu64
 	            ", and the master is at %" PRIu64,
 	        who, r->offset, f->offset),
@@ -284,7 +284,7 @@ check_reached(const struct survey *f, const struct survey_sentinel *s,
 	if ((own != NULL && own->disk_error) || facts_node(f, &r->host) == -1 ||
 	    r->host.port != f->master->port)
 		return true;
-	return readiness_refuse(v, "sentinel-unready",
+	return readiness_refuse(v, CODE_SENTINEL_UNREADY,
 	    text_of("the replica %s follows the master, but Sentinel %s considers it down",
 	        text_host(&r->host), text_host(s->host)),
 	    READINESS_UNREACHED);
@@ -309,9 +309,9 @@ refuse_no_replica(const struct survey *f, const struct survey_sentinel *s, struc
 	for (int node = 0; node < f->n_nodes; node++)
 		blocked |= f->node[node].blocks;
 	if (!readiness_check_reached(f, s, v))
-		return readiness_refuse(v, "no-replica",
+		return readiness_refuse(v, CODE_NO_REPLICA,
 		    text_of("a failover would fail: %s", v->text), READINESS_UNREACHED);
-	return readiness_refuse(v, "no-replica",
+	return readiness_refuse(v, CODE_NO_REPLICA,
 	    text_of(
 	        "a failover would fail: Sentinel %s lists no replica that is up and may be promoted",
 	        text_host(s->host)),
@@ -355,7 +355,7 @@ readiness_check_answer(const struct survey *f, const struct svip_host *host, str
 	if (!f->automatic || own == NULL || own->answered)
 		return true;
 	v->difference = own->profile != NULL && own->profile->login_refused;
-	return readiness_refuse(v, "replica-unreachable",
+	return readiness_refuse(v, CODE_REPLICA_UNREACHABLE,
 	    text_of("svipd cannot query the replica %s: %s; so it could not fail over to it",
 	        text_host(host),
 	        own->profile != NULL && own->profile->error[0] != '\0' ? own->profile->error
@@ -382,7 +382,7 @@ check_outcomes(const struct survey *f, const struct plan_facts *facts, const str
 		if (node == -1 || !f->node[node].refuses_clients)
 			continue;
 		v->note = true;
-		return readiness_refuse(v, "node-unfit",
+		return readiness_refuse(v, CODE_NODE_UNFIT,
 		    text_of(
 		        "Sentinel could promote the replica on %s, where clients would be refused: nothing would listen at the VIP",
 		        text_addr(&f->node[node].addr)),
@@ -410,7 +410,7 @@ readiness_check_plan(const struct survey *f, const struct survey_sentinel *s, en
 	r = plan.culprit != -1 ? &facts.replica[plan.culprit] : NULL;
 	if (r != NULL && plan.obstacle[plan.culprit] == OBSTACLE_UNFIT) {
 		v->note = true;
-		return readiness_refuse(v, "node-unfit", plan_text(&facts, &plan),
+		return readiness_refuse(v, CODE_NODE_UNFIT, plan_text(&facts, &plan),
 		    r->outside ? plan_next(&facts, &plan) : "«svipctl --cluster status»");
 	}
 	v->former_master = r != NULL && r->listed.master;
@@ -424,7 +424,7 @@ readiness_check_plan(const struct survey *f, const struct survey_sentinel *s, en
 	if (r != NULL && !r->answered && !readiness_check_answer(f, &r->listed.host, v))
 		return false;
 	return readiness_refuse(
-	    v, "sentinel-unready", plan_text(&facts, &plan), plan_next(&facts, &plan));
+	    v, CODE_SENTINEL_UNREADY, plan_text(&facts, &plan), plan_next(&facts, &plan));
 }
 
 /*
@@ -435,7 +435,7 @@ static bool
 check_role(
     const struct survey_sentinel *s, const struct replication_candidate *c, struct readiness *v)
 {
-	return !c->master || readiness_refuse(v, "sentinel-unready",
+	return !c->master || readiness_refuse(v, CODE_SENTINEL_UNREADY,
 	                         text_of("Sentinel %s still reports the replica %s as a master",
 	                             text_host(s->host), text_host(&c->host)),
 	                         "wait: Sentinel converts it and notices that within about 20 s");
@@ -468,7 +468,7 @@ check_known(const struct survey_sentinel *s, const struct svip_host *own, struct
 	const struct replication_candidate *c = facts_listed(s, own);
 
 	if (c != NULL ? c->down || !c->linked : s->hidden == 0)
-		return readiness_refuse(v, "sentinel-unready",
+		return readiness_refuse(v, CODE_SENTINEL_UNREADY,
 		    text_of("Sentinel %s does not see the local Redis, %s, as a working replica",
 		        text_host(s->host), text_host(own)),
 		    "wait: Sentinel notices a replica within 10 s if it can connect to it");
@@ -506,7 +506,7 @@ check_own(const struct survey *f, const struct survey_sentinel *s, struct readin
 		if (plan_obstacle(&facts, r) == OBSTACLE_DIFFERS)
 			return readiness_refuse_difference(f, r, v);
 		if (replica_awaits_aof(r))
-			return readiness_refuse(v, "replica-persistence",
+			return readiness_refuse(v, CODE_REPLICA_PERSISTENCE,
 			    r->aof_fails
 			        ? "the local Redis fails to write a new append-only file, so a restart may load old data"
 			        : "the local Redis may be writing its first append-only file: until that is complete, a restart would load old data",
@@ -540,7 +540,7 @@ readiness_check_min_replicas(const struct survey *f, struct readiness *v)
 	if (remaining >= needed || needed == 0)
 		return true;
 	v->pending = f->measuring && f->n_replicas > needed;
-	return readiness_refuse(v, "min-replicas",
+	return readiness_refuse(v, CODE_MIN_REPLICAS,
 	    text_of(
 	        "if %s failed, the master would refuse writes: min-replicas-to-write is %d, but the number of replicas in sync would be %d",
 	        f->subject, needed, remaining > 0 ? remaining : 0),
@@ -551,7 +551,7 @@ bool
 readiness_check_master(const struct survey *f, struct readiness *v)
 {
 	return f->master_error == NULL ||
-	       readiness_refuse(v, "master-unknown",
+	       readiness_refuse(v, CODE_MASTER_UNKNOWN,
 	           text_of("cannot read INFO from the master: %s", f->master_error),
 	           next_for_info(f, f->master, f->profile,
 	               "«svipctl check»; every node must be able to connect to every Redis; if queries time out while heartbeats pass, check the network's MTU"));
@@ -561,7 +561,7 @@ bool
 readiness_check_enabled(const struct survey *f, struct readiness *v)
 {
 	return !f->command_disabled ||
-	       readiness_refuse(v, "redis-command",
+	       readiness_refuse(v, CODE_REDIS_COMMAND,
 	           text_of(
 	               "Sentinel can neither promote nor demote the local Redis: its %s command is disabled",
 	               f->missing_command),
@@ -574,13 +574,13 @@ bool
 readiness_check_pause(const struct survey *f, struct readiness *v)
 {
 	if (f->writes.cannot_pause)
-		return readiness_refuse(v, "cannot-pause",
+		return readiness_refuse(v, CODE_CANNOT_PAUSE,
 		    text_of(
 		        "the master, %s, is older than Redis 6.2 and cannot pause writes, so every handover can lose writes",
 		        text_host(f->master)),
 		    "see \"Redis cannot pause writes\" in RUNBOOK.md");
 	return f->pause_error == NULL ||
-	       readiness_refuse(v, "cannot-pause",
+	       readiness_refuse(v, CODE_CANNOT_PAUSE,
 	           text_of(
 	               "the local Redis refuses to pause writes, so a handover from this host can lose writes: %s",
 	               f->pause_error),
@@ -603,7 +603,7 @@ check_replicas(const struct survey *f, struct readiness *v)
 	if (f->asking && f->measuring) {
 		v->pending = true;
 		return readiness_refuse(
-		    v, "measuring", "waiting for the replicas' answers", "try again");
+		    v, CODE_MEASURING, "waiting for the replicas' answers", "try again");
 	}
 	for (int i = 0; i < f->n_sentinels; i++) {
 		const struct survey_sentinel *s = &f->sentinel[i];

@@ -21,8 +21,8 @@ enum { BLOCKS_TAKEOVER = 1, BLOCKS_HANDOVER = 2, BLOCKS_BOTH = 3, BLOCKS_WRITES 
 
 struct readiness {
 	bool ready;
-	bool pending;      /* not ready only because the measurement is incomplete */
-	const char *cause; /* a constant code, listed in SCRIPTING.md; NULL: ready */
+	bool pending;          /* not ready only because the measurement is incomplete */
+	enum cause_code cause; /* CODE_NONE: ready */
 	char text[READINESS_TEXT_MAX], advice[READINESS_ADVICE_MAX];
 	/* Only readiness_assess() sets the fields below. `blocks` has BLOCKS_* bits. */
 	unsigned blocks;

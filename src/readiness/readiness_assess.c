@@ -60,7 +60,7 @@ check_writes(const struct survey *f, struct readiness *v)
 		return unknown(v);
 	v->blocks = BLOCKS_WRITES;
 	if (f->refusing[REFUSAL_MISCONF] || w->aof_error)
-		return readiness_refuse(v, "writes-misconf",
+		return readiness_refuse(v, CODE_WRITES_MISCONF,
 		    text_of(
 		        "clients can't write (MISCONF): the master, %s, cannot write its %s file",
 		        master, w->aof_error ? "AOF" : "RDB"),
@@ -69,7 +69,7 @@ check_writes(const struct survey *f, struct readiness *v)
 		        w->aof_error ? "" : "; then on the master: «BGSAVE»"));
 	if (f->refusing[REFUSAL_OOM] ||
 	    (w->noeviction && w->maxmemory > 0 && w->used_memory > w->maxmemory))
-		return readiness_refuse(v, "writes-oom",
+		return readiness_refuse(v, CODE_WRITES_OOM,
 		    text_of("clients can't write (OOM): the master, %s, uses %" PRIu64
 		            " kB of its maxmemory of %" PRIu64 " kB, and %s",
 		        master, w->used_memory / 1024, w->maxmemory / 1024,
@@ -83,7 +83,7 @@ check_writes(const struct survey *f, struct readiness *v)
 	 */
 	if (f->min_replicas > 0 ? f->good_replicas < f->min_replicas
 	                        : f->refusing[REFUSAL_NOREPLICAS] && !f->recovering)
-		return readiness_refuse(v, "writes-min-replicas",
+		return readiness_refuse(v, CODE_WRITES_MIN_REPLICAS,
 		    text_of(
 		        "clients can't write (NOREPLICAS): the master, %s, has %d good replica%s, and min-replicas-to-write is %s",
 		        master, f->good_replicas, f->good_replicas == 1 ? "" : "s",
@@ -105,11 +105,11 @@ check_agrees(const struct survey *f, const struct survey_sentinel *s, struct rea
 		return true;
 	v->settle_ms = SETTLE_REPLICAS_MS;
 	if (!svip_host_same(s->names, f->master))
-		return readiness_refuse(v, "sentinel-disagrees",
+		return readiness_refuse(v, CODE_SENTINEL_DISAGREES,
 		    text_of("Sentinel %s names %s as master, and the majority names %s", who,
 		        text_host(s->names), text_host(f->master)),
 		    "if it can reach the master, follow \"Point the Sentinels at the master\" in RUNBOOK.md for that Sentinel");
-	return readiness_refuse(v, "sentinel-disagrees",
+	return readiness_refuse(v, CODE_SENTINEL_DISAGREES,
 	    text_of(
 	        s->sees_down
 	            ? "Sentinel %s considers the master, %s, to be down, but the majority of the Sentinels can reach it"
@@ -158,7 +158,7 @@ check_not_stuck(const struct survey_sentinel *s, struct readiness *v)
 	v->settle_ms = SETTLE_FAILOVER_MS;
 	if (is_finishing(s)) {
 		v->settle_ms += wait_for_dead_ms(s);
-		return readiness_refuse(v, "failover-stuck",
+		return readiness_refuse(v, CODE_FAILOVER_STUCK,
 		    text_of(
 		        "Sentinel %s has promoted the new master, and is waiting for the other replicas to follow it",
 		        who),
@@ -166,7 +166,7 @@ check_not_stuck(const struct survey_sentinel *s, struct readiness *v)
 		        "see the logs of the replicas: each must be able to sync with the new master; Sentinel stops waiting after its failover-timeout of %s",
 		        limit));
 	}
-	return readiness_refuse(v, "failover-stuck",
+	return readiness_refuse(v, CODE_FAILOVER_STUCK,
 	    text_of("Sentinel %s is in the middle of a failover (state %s)", who,
 	        s->monitor.failover_state),
 	    text_of(
@@ -187,7 +187,7 @@ check_placement(const struct survey *f, struct readiness *v)
 		EACH_SENTINEL(s, f)
 			others += s->node != node;
 		if (others < f->majority)
-			return readiness_refuse(v, "sentinel-placement",
+			return readiness_refuse(v, CODE_SENTINEL_PLACEMENT,
 			    text_of(
 			        "if %s failed, no node could hold the VIP: %d of the %d Sentinels run%s on that host, and svipd needs %d to remain",
 			        text_addr(&f->node[node].addr), f->n_sentinels - others,
@@ -227,7 +227,7 @@ check_quorums(const struct survey *f, struct readiness *v)
 	EACH_SENTINEL(s, f) {
 		if (!s->confirms || s->tilt || has_quorum(s))
 			continue;
-		return readiness_refuse(v, "sentinel-unready",
+		return readiness_refuse(v, CODE_SENTINEL_UNREADY,
 		    text_of(
 		        "a handover through Sentinel %s would fail: it reaches only %d of the %d Sentinels that it knows, and its quorum is %d",
 		        text_host(s->host), s->reached, s->voters, s->monitor.quorum),
@@ -261,7 +261,7 @@ check_one_name(const struct survey *f, const struct survey_sentinel *s, struct r
 	for (int i = 0; i < s->n_replicas; i++)
 		twice |= is_foreign_master(f, s, &s->replica[i].host);
 	return !twice ||
-	       readiness_refuse(v, "monitored-twice",
+	       readiness_refuse(v, CODE_MONITORED_TWICE,
 	           text_of(
 	               "Sentinel %s also monitors a Redis of this cluster under the name %s, at %s: the two names can undo each other's failovers",
 	               text_host(s->host), text_shell(s->foreign->name),
@@ -301,7 +301,7 @@ check_sentinels(const struct survey *f, struct readiness *v)
 		return blocks(v, BLOCKS_TAKEOVER);
 	}
 	if (silent != NULL) {
-		readiness_refuse(v, "sentinel-unready",
+		readiness_refuse(v, CODE_SENTINEL_UNREADY,
 		    text_of("Sentinel %s does not answer SENTINEL REPLICAS or SENTINEL SENTINELS",
 		        text_host(silent->host)),
 		    "");
@@ -318,7 +318,7 @@ check_sentinels(const struct survey *f, struct readiness *v)
 	if (!check_quorums(f, v))
 		return blocks(v, BLOCKS_HANDOVER);
 	if (delay_ms(f) != 0)
-		return readiness_refuse(v, "failover-delayed",
+		return readiness_refuse(v, CODE_FAILOVER_DELAYED,
 		    text_of(
 		        "a failover was aborted %s ago, so Sentinel will not start another one for the next %s",
 		        text_age(f->tried_ms), text_age(delay_ms(f))),
@@ -376,7 +376,7 @@ check_renamed(const struct survey *f, struct readiness *v)
 	if (command == NULL)
 		return true;
 	v->note = true;
-	return readiness_refuse(v, "redis-command",
+	return readiness_refuse(v, CODE_REDIS_COMMAND,
 	    text_of("%s has no %s command: Sentinel can promote it only if it knows the new name",
 	        who, command),
 	    text_of(
@@ -506,7 +506,7 @@ check_stream(const struct survey *f, struct readiness *v)
 		    !facts_is_successor(f, r))
 			continue;
 		v->settle_ms = 0;
-		readiness_refuse(v, "replica-stalled",
+		readiness_refuse(v, CODE_REPLICA_STALLED,
 		    text_of(
 		        "the replica %s answers the master, but replication makes no progress: it is %" PRIu64
 		        " bytes behind, and a failover to it would lose them",
@@ -557,7 +557,7 @@ check_standbys(const struct survey *f, struct readiness *v)
 		return false;
 	for (const struct survey_node *n = f->node; n < f->node + f->n_nodes; n++) {
 		if (n->redis_down && !n->master)
-			return readiness_refuse(v, "replica-down",
+			return readiness_refuse(v, CODE_REPLICA_DOWN,
 			    text_of("Redis on %s is down, so that host cannot take over",
 			        text_addr(&n->addr)),
 			    text_of("on %s: «svipctl status»", text_addr(&n->addr)));
@@ -581,7 +581,8 @@ check_replicas(const struct survey *f, struct readiness *v)
 	if (!check_stream(f, v))
 		return false;
 	if (f->unresolved) {
-		readiness_refuse(v, "master-unknown", "the name of a replica does not resolve", "");
+		readiness_refuse(
+		    v, CODE_MASTER_UNKNOWN, "the name of a replica does not resolve", "");
 		return unknown(v);
 	}
 	EACH_SENTINEL(s, f) {
@@ -731,7 +732,7 @@ readiness_assess(const struct survey *f, struct readiness_assessment *out)
 		else
 			v->pending = true;
 		if (!v->ready && !v->pending && v->settle_ms == SETTLE_REPLICAS_MS &&
-		    ((strcmp(v->cause, "replica-behind") == 0 && lags(f)) ||
+		    ((v->cause == CODE_REPLICA_BEHIND && lags(f)) ||
 		        (a == READINESS_REPLICAS && f->deserted)))
 			v->settle_ms = SETTLE_LAG_MS;
 	}

@@ -8,7 +8,8 @@
 
 #include "readiness.h"
 
-bool readiness_refuse(struct readiness *v, const char *cause, const char *text, const char *next);
+bool readiness_refuse(
+    struct readiness *v, enum cause_code cause, const char *text, const char *next);
 bool readiness_check_election(const struct survey *f, struct readiness *v);
 bool readiness_check_majority(const struct survey *f, struct readiness *v);
 bool readiness_check_sync(

@@ -46,7 +46,7 @@ struct readiness_status {
 			FINDING_SUSPECTED,
 			FINDING_CONFIRMED,
 		} state;
-		const char *cause;
+		enum cause_code cause;
 		unsigned blocks;
 		bool note, progressed;
 		svip_ms since, settle_ms;

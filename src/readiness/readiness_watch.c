@@ -50,7 +50,7 @@ record(struct slot *slot, enum readiness_aspect aspect, const struct readiness *
 		if (f->state != FINDING_UNKNOWN || words->text[0] == '\0')
 			f->since = now;
 		f->state = v->ready ? FINDING_NONE : FINDING_UNKNOWN;
-	} else if (f->state < FINDING_SUSPECTED || strcmp(f->cause, v->cause) != 0) {
+	} else if (f->state < FINDING_SUSPECTED || f->cause != v->cause) {
 		/*
 		 * A different obstacle must be confirmed afresh: it may be a stage in the recovery
 		 * from the previous one.
@@ -380,7 +380,7 @@ readiness_watch_poll(int instance, bool afresh, struct readiness *v)
 	    afresh ? NULL : survey_read(instance, SURVEY_WAIT, NULL, clock_ms());
 
 	*v = (struct readiness){ .pending = true,
-		.cause = "measuring",
+		.cause = CODE_MEASURING,
 		.text = "waiting for DNS, or for the checks of other masters",
 		.advice = "try again" };
 	if (w->polled == 0 && !failover_runs())

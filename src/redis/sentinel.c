@@ -176,12 +176,18 @@ sentinel_status(const struct sentinels *set, int sentinel, svip_ms now, struct s
 
 	memset(out, 0, sizeof(*out));
 	out->up = !hangs && (k->up || k->why == RCONN_FINE);
+	if (k->up && hangs)
+		out->why = RCONN_TIMEOUT;
+	else if (k->on && !k->up)
+		out->why = k->why;
 	out->state = k->up && hangs ? rconn_why_word(RCONN_TIMEOUT) : rkeep_word(k);
 	out->listening_state = rkeep_word(&s->sub);
 	if (s->n_addrs == 0) {
 		error = s->lookup_error;
 		code = CONN_ERROR_NONE;
-		out->state = out->listening_state = *error != '\0' ? "unresolved" : "resolving";
+		out->why = RCONN_FINE;
+		out->unresolved = *error != '\0';
+		out->state = out->listening_state = out->unresolved ? "unresolved" : "resolving";
 	}
 	if (!k->up || !s->sub.up) {
 		snprintf(out->error, sizeof(out->error), "%s", error);

@@ -16,6 +16,7 @@
 #include <svip/settings.h>
 
 #include "net/conn_error.h"
+#include "rconn.h"
 #include "wire/sentinel_reply.h"
 
 struct sentinels;
@@ -128,7 +129,9 @@ struct sentinel_ping sentinel_master_ping(const struct sentinels *, int sentinel
 enum { SENTINEL_ODD_MAX = 4 };
 
 struct sentinel_status {
-	/* "connected", "connecting", "resolving", "refused", "auth-refused", "timeout", … */
+	enum rconn_why why; /* why it does not answer; RCONN_FINE if no connection has failed */
+	bool unresolved;    /* the lookup of its name has failed */
+	/* Only for display: "connected", "connecting", "resolving", "refused", "timeout", … */
 	const char *state;
 	bool up;                     /* it has replied recently, and no fault is known */
 	const char *listening_state; /* like `state`, for the pub/sub connection */

@@ -23,8 +23,8 @@ PAGES = {page.name: page for page in MARKDOWN} | {f"{page.stem}({page.suffix[1:]
 # Each table of codes: its page, its heading, the source files, and the pattern of a code in those files.
 CODES = [
     ("SCRIPTING.md", "Reason codes", "state_names.c", r'\[WHY_\w+\] = "([a-z-]+)"'),
-    ("SCRIPTING.md", "Cause codes", "causes.c", r'\{ "([a-z0-9-]+)",\s+CAUSE_OF'),
-    ("SCRIPTING.md", "Readiness codes", "readiness*.c", r'(?:readiness_refuse\(\s*[^,]+,|\.cause =|worsen\(s, \w+,)\s+"([a-z-]+)"'),
+    ("SCRIPTING.md", "Cause codes", "causes.c", r'\{ (CODE_(?!NONE)\w+),\s+CAUSE_OF'),
+    ("SCRIPTING.md", "Readiness codes", "readiness*.c", r'(?:readiness_refuse\(\s*[^,]+,|\.cause =|worsen\(s, \w+,)\s+(CODE_(?!NONE)\w+)'),
     ("SCRIPTING.md", "Move codes", "move_json.c", r'\[MOVE_(?!BY_)\w+\] = "([a-z-]+)"'),
     ("FAILOVER.md", "Triggers", "trigger.c", r'\[TRIGGER_(?!NONE)\w+\] = \{ "([a-z-]+)"'),
     ("SCRIPTING.md", "The report of a loss", "loss.c", r'\[LOSS_\w+\] = "([a-z-]+)"'),
@@ -142,8 +142,11 @@ def the_lists_of_keys_match_the_source() -> Iterator[str]:
 
 
 def the_tables_of_codes_match_the_source() -> Iterator[str]:
+    words = dict(re.findall(r'CODE\((\w+), "(.+)"', source("cause_code.def")))
+    words |= {f"CODE_{name}": word for name, word in re.findall(r'\[WHY_(\w+)\] = "(.+)"', source("state_names.c"))}
     for page, heading, files, pattern in CODES:
-        yield from differences(f'{page}, "{heading}"', find(r"^\| `([a-z0-9-]+)` \|", section(page, heading)), find(pattern, source(files)))
+        real = {words.get(code, code) for code in find(pattern, source(files))}
+        yield from differences(f'{page}, "{heading}"', find(r"^\| `([a-z0-9-]+)` \|", section(page, heading)), real)
 
 
 def the_table_of_metrics_matches_the_source() -> Iterator[str]:

@@ -92,7 +92,7 @@ says(const char *code, const char *text, const char *next)
 {
 	struct difference d = difference_describe(&pair, difference_worst(&pair));
 
-	assert_string_equal(d.code, code);
+	assert_string_equal(cause_code_word(d.code), code);
 	contains(d.text, "the replica 10.0.0.12:");
 	contains(d.text, text);
 	contains(d.next, next);

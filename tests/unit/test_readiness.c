@@ -68,9 +68,9 @@ static const char *
 cause(void)
 {
 	readiness_judge(&f, &v);
-	assert_true(v.ready == (v.cause == NULL));
+	assert_true(v.ready == (v.cause == CODE_NONE));
 	assert_true(v.text[0] != '\0' && (v.ready ? !v.pending : v.advice[0] != '\0'));
-	return v.cause ?: "ready";
+	return cause_code_word(v.cause) ?: "ready";
 }
 
 /* After this change to a healthy cluster: the causes on the holder and on host 1. */
@@ -206,7 +206,7 @@ surveyed(unsigned *blocks)
 		} else if (!a->ready) {
 			assert_true(a->text[0] != '\0' && a->advice[0] != '\0');
 			*blocks = a->blocks;
-			return a->cause;
+			return cause_code_word(a->cause);
 		}
 	}
 	return word;

@@ -75,6 +75,7 @@ without_a_quorum_the_silent_sentinels_are_named(void **state)
 	names(0, "10.0.0.11", 7, false, 100);
 	names(1, "10.0.0.11", 7, false, 4200);
 	sentinel[1].state = "timeout";
+	sentinel[1].why = RCONN_TIMEOUT;
 	strcpy(sentinel[1].error, "timed out");
 	names(2, "10.0.0.11", 7, false, 3000);
 	sentinel[2].last_reply_ms = 50;
