@@ -25,7 +25,7 @@ enum {
 	EVERY_MS = 15000,
 	/* The interval between probes with auto-failover, which acts on their results. */
 	OFTEN_MS = 5000,
-	/* The delay of the next probe after the VIP has moved, or after a probe has failed. */
+	/* The delay of the next probe after the VIP has moved. */
 	SOON_MS = 1000,
 	ANSWER_MS = 2000,
 	/* The least time for which a proxy must keep an idle connection open. */
@@ -75,11 +75,11 @@ end(enum clients_word w)
 	} else if (w != CLIENTS_UNKNOWN && f->failures < UINT8_MAX) {
 		f->failures++;
 	}
-	if (context_get()->set->auto_failover)
-		slot->clients.next = f->at + (f->failures > 0 ? SOON_MS : OFTEN_MS);
+	if (f->failures > 0)
+		slot->clients.next = f->at + CLIENTS_RETRY_MS;
 	else
 		slot->clients.next =
-		    f->at + (f->failures > 0 && f->failures < CLIENTS_SURE ? SOON_MS : EVERY_MS);
+		    f->at + (context_get()->set->auto_failover ? OFTEN_MS : EVERY_MS);
 	/* Go on to the instance's next address, but after a failure probe the same one again. */
 	if (clients_served(w))
 		f->address = (uint8_t)((f->address + 1) % slot->conf->n_addresses);

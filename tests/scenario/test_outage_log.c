@@ -27,7 +27,7 @@ hang(int ms, int rest_ms)
 	run(rest_ms);
 }
 
-SWEEP_BY(every_node_logs_a_hang_of_redis_with_its_duration, 0, 0, 1)
+SWEEP_BY(every_node_logs_a_hang_of_redis_with_its_duration, 0, 1, 1)
 {
 	start(.manual = at);
 	for (int i = 0; i < 5; i++) {
@@ -78,6 +78,15 @@ SWEEP_BY(refused_writes_are_an_outage, 0, 1, 1)
 	tell_redis(A, "CONFIG SET min-replicas-to-write 0");
 	run(8000);
 	check_ends(3, 3);
+}
+
+STORY(a_failing_client_check_is_an_outage)
+{
+	start(.manual = true, .down_after_ms = 300000);
+	filter_redis_port(A, PORT_DROPS);
+	expect(30000, "svipd.A " BEGINS "the client check from");
+	filter_redis_port(A, PORT_OPEN);
+	expect(5000, "svipd.A " ENDS);
 }
 
 STORY(a_node_that_was_cut_off_logs_only_the_duration_that_it_knows)
