@@ -5,14 +5,37 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+
+#ifdef TEXT_GUARDED
+/* Frees the text that expires, so that AddressSanitizer reports any later use of it. */
+static char *
+renew_buffer(unsigned slot)
+{
+	static char *text[TEXTS];
+
+	free(text[slot]);
+	text[slot] = malloc(TEXT_MAX);
+	if (text[slot] == NULL)
+		abort();
+	return text[slot];
+}
+#else
+static char *
+renew_buffer(unsigned slot)
+{
+	static char text[TEXTS][TEXT_MAX];
+
+	return text[slot];
+}
+#endif
 
 const char *
 text_of(const char *fmt, ...)
 {
-	static char text[TEXTS][TEXT_MAX];
 	static unsigned n; /* may wrap around */
-	char *out = text[n++ % TEXTS];
+	char *out = renew_buffer(n++ % TEXTS);
 	va_list ap;
 
 	va_start(ap, fmt);

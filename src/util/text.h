@@ -13,6 +13,15 @@
 /* TEXT_MAX has room for three commands with the longest host name and paths for TLS. */
 enum { TEXTS = 32, TEXT_MAX = 4096 };
 
+/* With AddressSanitizer, the use of an expired string is reported as a use after free. */
+#if defined(__SANITIZE_ADDRESS__)
+#define TEXT_GUARDED
+#elif defined(__has_feature)
+#if __has_feature(address_sanitizer)
+#define TEXT_GUARDED
+#endif
+#endif
+
 #define text_host(host) text_of("%s", svip_host_shown(host))
 #define text_addr(addr) text_of("%s", svip_addr_shown(addr)) /* without its prefix length */
 /*

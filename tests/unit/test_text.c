@@ -9,6 +9,10 @@
 
 #include "util/text.h"
 
+#ifdef TEXT_GUARDED
+#include <sanitizer/asan_interface.h>
+#endif
+
 enum { S = 1000, MIN = 60 * S, H = 60 * MIN, D = 24 * H };
 
 static void
@@ -79,6 +83,22 @@ a_text_that_is_too_long_ends_after_a_word(void **state)
 	}
 }
 
+static void
+a_text_lasts_for_one_turn_of_the_ring_and_a_sanitizer_sees_it_expire(void **state)
+{
+	const char *first = text_of("first");
+
+	for (int i = 1; i < TEXTS; i++)
+		(void)text_of("%d", i);
+	assert_string_equal(first, "first");
+#ifdef TEXT_GUARDED
+	for (int i = 0; i < 3 * TEXTS; i++) {
+		(void)text_of("%d", i);
+		assert_true(__asan_address_is_poisoned(first));
+	}
+#endif
+}
+
 int
 main(void)
 {
@@ -86,6 +106,8 @@ main(void)
 		cmocka_unit_test(durations_have_two_numbers_at_most_and_are_rounded_down),
 		cmocka_unit_test(a_text_that_is_too_long_ends_after_a_word),
 		cmocka_unit_test(words_are_quoted_for_the_shell_where_needed),
+		cmocka_unit_test(
+		    a_text_lasts_for_one_turn_of_the_ring_and_a_sanitizer_sees_it_expire),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
