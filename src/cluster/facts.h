@@ -71,6 +71,8 @@ struct survey {
 	const char *holder; /* address of the node that holds the VIP; NULL if none does */
 	bool handover_runs, handover_on_stop;
 	bool automatic; /* auto-failover, not Sentinel, would replace a dead host */
+	/* expedite-failover is off or so long that Sentinel would replace a crashed Redis. */
+	bool leaves_crash;
 	/* This node never reaches the VIP, so it cannot tell when nobody has it. */
 	bool vip_never_reached;
 	const struct svip_host *master;
@@ -188,5 +190,12 @@ const struct replication_replica *facts_connected(const struct survey *, const s
 const struct replica *facts_answer(const struct survey *, const struct svip_host *);
 const struct replication_candidate *facts_listed(
     const struct survey_sentinel *, const struct svip_host *);
+
+/* Returns true if svipd would choose the successor, whether the host dies or only its Redis. */
+static inline bool
+facts_can_steer_takeover(const struct survey *f)
+{
+	return f->automatic && !f->leaves_crash;
+}
 
 #endif

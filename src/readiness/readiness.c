@@ -476,7 +476,7 @@ check_known(const struct survey_sentinel *s, const struct svip_host *own, struct
 }
 
 /*
- * Checks the failover that the master's death would cause now. Without auto-failover, Sentinel may
+ * Checks the failover that the master's death would cause now. Without steering, Sentinel may
  * always choose a node that is in maintenance, and planned work must be able to go on meanwhile.
  */
 static bool
@@ -484,7 +484,8 @@ check_takeover(const struct survey *f, const struct survey_sentinel *s, struct r
 {
 	struct readiness found = { 0 };
 
-	if (readiness_check_plan(f, s, FACTS_IF_DEAD, &found) || (found.note && !f->automatic))
+	if (readiness_check_plan(f, s, FACTS_IF_DEAD, &found) ||
+	    (found.note && !facts_can_steer_takeover(f)))
 		return true;
 	*v = found;
 	return false;

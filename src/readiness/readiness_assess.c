@@ -692,6 +692,8 @@ forecast_delays(const struct survey *f)
 		if ((plan_outcomes(&plan) >> i & 1) != 0)
 			delays.worse_target |= plan_is_worse(&facts, &facts.replica[i]);
 	}
+	/* The plan then assumes no steering, but svipd would still try it for a dead host. */
+	delays.steering |= f->leaves_crash && delays.worse_target;
 	return delays;
 }
 

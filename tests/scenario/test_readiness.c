@@ -194,3 +194,40 @@ STORY(a_long_expedite_failover_replaces_the_wait_for_a_better_master)
 	crash_redis(A);
 	BETWEEN(expect(30000, FAILOVER), 20000, 21500);
 }
+
+/* Sentinel replaces a crashed Redis before svipd would, and takes the replica that it prefers. */
+SWEEP_BY(no_takeover_is_promised_that_needs_steering_if_sentinel_goes_first, 0, 1, 1)
+{
+	static const char *const confs[] = { "expedite-failover = 20s\n",
+		"expedite-failover = off\n" };
+
+	start(.conf = confs[at], .down_after_ms = 10000, .keys = 10000);
+	tell_redis(C, "CONFIG SET replica-priority 50");
+	run(NOTICE_MS);
+	SAYS(svipctl_status(A), "failover: ready");
+	CHECK(read_stated_ms(A) == USUAL_MS);
+	world->redis[C].maxmemory = 5000000;
+	run(NOTICE_MS);
+	SAYS(svipctl_status(A), "failover: NOT READY*maxmemory");
+	crash_redis(A);
+	expect(20000, "redis.C becomes a master");
+	never(FAILOVER);
+}
+
+STORY(the_stated_time_includes_the_steering_even_if_a_crash_is_left_to_sentinel)
+{
+	start(.conf = "expedite-failover = 20s\n", .down_after_ms = 10000);
+	world->redis[C].rejects = true;
+	run(NOTICE_MS);
+	CHECK(read_stated_ms(A) > USUAL_MS);
+	check_takeover_time(power_off);
+	CHECK(count(STEER) > 0 && master() == B);
+}
+
+STORY(maintenance_does_not_stop_planned_work_if_a_crash_is_left_to_sentinel)
+{
+	start(.conf = "expedite-failover = 20s\n", .down_after_ms = 10000);
+	SAYS(svipctl(C, "maintenance on"), SUCCESS);
+	run(NOTICE_MS);
+	SAYS(svipctl_wait_ready(A, 10000), "\"ready\":true");
+}
