@@ -753,6 +753,8 @@ print_file(struct found *f, const struct given *g)
 	printf("auto-failover = \"on\" # do not wait for Sentinel's down-after-milliseconds\n");
 	printf(
 	    "#max-data-loss = \"10s\" # rather stay down than promote a replica that lacks more; not for a cache\n");
+	printf(
+	    "#expedite-failover = \"20s\" # rather wait for a master that restarts than promote a replica at once\n");
 	print_passwords(f, g);
 	print_tls(f, g);
 	for (size_t i = 0; i < f->masters.n; i++)
