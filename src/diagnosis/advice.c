@@ -139,13 +139,26 @@ cause_max_loss(struct cause *c)
 	return cause_max_loss_outage(c) && advice_lost_master(c, true);
 }
 
+/* Sentinel waits for a master that is loading, and svipd may too, so this forecasts no failover. */
+static bool
+report_loading(struct cause *c, const char *host)
+{
+	svip_ms wait_ms = forecast_restart_wait_ms(c);
+
+	cause_next(c, "wait; to see the progress, on %s: «INFO persistence»", host);
+	if (wait_ms == 0)
+		return cause_say(c, "Redis on %s is loading its data", host);
+	return cause_say(c,
+	    "Redis on %s is loading its data; svipd waits at least %s more for that (expedite-failover)",
+	    host, text_age(wait_ms));
+}
+
 bool
 cause_master_dead(struct cause *c)
 {
 	static const char *const texts[NODE_REDIS_WORDS] = {
 		[NODE_REDIS_STOPPED] = "is not running",
 		[NODE_REDIS_SILENT] = "does not answer",
-		[NODE_REDIS_LOADING] = "is loading its data",
 	};
 	int node = cause_master_node(c->report, c->index);
 	const char *host, *forecast;
@@ -157,13 +170,11 @@ cause_master_dead(struct cause *c)
 		return false;
 	redis = node_report_of(c->core, c->slot, c->index, node, c->report->now).redis;
 	o = report_master(c->report, c->index);
-	if (texts[redis] == NULL || (redis != NODE_REDIS_LOADING && (!o.lost || o.errors)))
+	if (redis != NODE_REDIS_LOADING && (texts[redis] == NULL || !o.lost || o.errors))
 		return false;
 	host = text_addr(&c->set->node[node]);
-	if (redis == NODE_REDIS_LOADING) /* loading causes no failover, so forecast none */
-		return cause_next(
-		           c, "wait; to see the progress, on %s: «INFO persistence»", host) &&
-		       cause_say(c, "Redis on %s %s", host, texts[redis]);
+	if (redis == NODE_REDIS_LOADING)
+		return report_loading(c, host);
 	forecast = forecast_text(
 	    c, redis == NODE_REDIS_STOPPED ? TRIGGER_REDIS_DOWN : TRIGGER_NONE, &blocked);
 	cause_say(c, "Redis on %s %s; %s", host, texts[redis], forecast);

@@ -84,6 +84,18 @@ requested_in(const struct cause *c, enum trigger_kind fault, const struct master
 	return left > -REQUEST_LATE_MS ? left : SVIP_NEVER;
 }
 
+svip_ms
+forecast_restart_wait_ms(const struct cause *c)
+{
+	const struct trigger *t = &c->slot->trigger;
+	svip_ms left;
+
+	if (!c->set->auto_failover || t->suspect == SVIP_NEVER)
+		return 0;
+	left = t->suspect + c->set->expedite_ms - c->report->now;
+	return left >= 1000 ? left : 0;
+}
+
 /* Returns true if Sentinel has been trying in vain to promote a replica that runs. */
 static bool
 promotion_fails(const struct cause *c, const struct master_view *o)
@@ -136,9 +148,13 @@ forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 		return "Sentinel is failing over";
 	if (left < ELECTION_MS)
 		return "a failover is due, but has not begun";
-	return text_of("%s in about %lld s",
-	    left < o.left_ms + ELECTION_MS ? "svipd fails over" : "Sentinel fails over",
-	    (long long)left / 1000);
+	if (left >= o.left_ms + ELECTION_MS)
+		return text_of("Sentinel fails over in about %lld s", (long long)left / 1000);
+	if (fault == TRIGGER_REDIS_DOWN && forecast_restart_wait_ms(c) > 0)
+		return text_of(
+		    "svipd waits for it to return (expedite-failover), and fails over in about %lld s",
+		    (long long)left / 1000);
+	return text_of("svipd fails over in about %lld s", (long long)left / 1000);
 }
 
 const char *

@@ -169,9 +169,9 @@ SWEEP_BY(a_master_that_returns_from_an_unfinished_append_only_file_is_replaced, 
 	int promoted;
 
 	start(.before = use_slow_aof);
-	resynchronise_replicas();
 	if (at)
 		stop_writing();
+	resynchronise_replicas();
 	power_off(A);
 	run(12000);
 	promoted = master();
@@ -219,6 +219,44 @@ STORY(a_master_whose_file_has_grown_is_trusted_although_svipd_has_only_seen_it_r
 	run(5000);
 	never(FAILOVER);
 	CHECK(healthy());
+}
+
+/* ---- the choice to wait for every restart ---- */
+
+#define PATIENT "expedite-failover = 20s\n"
+
+SWEEP_BY(status_says_for_how_long_svipd_waits_for_a_restart, 0, 1, 1)
+{
+	start(.conf = PATIENT);
+	crash_redis(A);
+	run(1000);
+	if (at)
+		start_redis(A, SNAPSHOT, 60000);
+	run(4500);
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl_status(h),
+		    at ? "is loading its data; svipd waits at least 1[45] s more for that (expedite-failover)"
+		       : "svipd waits for it to return (expedite-failover), and fails over in about 1[67] s");
+	BETWEEN(expect(17000, "host.[BC] takes the VIP"), 20000, 22000);
+}
+
+SWEEP_BY(a_master_that_returns_within_that_time_stays_unless_its_data_is_old, 0, 1, 1)
+{
+	start(.conf = PATIENT);
+	(at ? crash_redis : stop_redis)(A);
+	run(8000);
+	start_redis(A, SNAPSHOT, 3000);
+	run(6000);
+	CHECK(count(FAILOVER) == at && healthy() && lost_writes() <= at);
+}
+
+SWEEP_BY(the_peers_do_not_take_a_master_that_loads_for_one_that_cannot_hold, 3000, 18000, 2500)
+{
+	start(.conf = PATIENT);
+	restart_redis(A, at);
+	run(at + 5000);
+	never(FAILOVER);
+	never("cannot-hold");
 }
 
 /* ---- files that a start does not use ---- */
