@@ -122,6 +122,8 @@ draw_settings(struct schedule *s)
 		return;
 	s->after_ms = percent(varied / 2) ? spread(1000, 600000) : 2000;
 	s->expedite_ms = !percent(varied / 2) ? 300 : percent(20) ? 0 : spread(100, 60000);
+	if (s->one_fault && s->seed % 7 == 0) /* the choice that the manual offers */
+		s->expedite_ms = 20000;
 	if (!s->one_fault && all_persist(s) && percent(35))
 		s->max_loss_ms = spread(2000, percent(70) ? 10000 : 3600000);
 }

@@ -113,7 +113,9 @@ leader_is_stuck(const char *warning)
 static bool
 persists_less(const struct schedule *s, int h)
 {
-	return has_redis(s, h) && s->disk[h] == EMPTY && s->disk[master()] != EMPTY;
+	enum disk own = s->disk[h], masters = s->disk[master()];
+
+	return has_redis(s, h) && own != masters && (own == EMPTY || masters == AOF);
 }
 
 /* That warning is right, and no fault has caused it. */
@@ -128,7 +130,7 @@ warns_of_difference(const struct schedule *s, const char *health)
 	EACH_HOST(h)
 	{
 		if (persists_less(s, h) &&
-		    warns_of(health, text("%s:6379 has appendonly no and save ''", net_address(h))))
+		    warns_of(health, text("%s:6379 has appendonly no", net_address(h))))
 			return true;
 		if (s->unlike_from_start && s->unlike[h] != ALIKE &&
 		    warns_of(health, text("%s:6379*%s", net_address(h), findings[s->unlike[h]])))
