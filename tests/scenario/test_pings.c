@@ -129,3 +129,19 @@ STORY(a_raised_ping_period_from_the_file_is_restored_without_a_rewrite)
 	CHECK(world->redis[B].ping_period_s == 7);
 	never("CONFIG REWRITE");
 }
+
+/* svipd's connection times out during a long script, and Redis answers the next one with BUSY. */
+STORY(the_checks_of_a_new_connection_are_repeated_after_a_long_script)
+{
+	start();
+	world->redis[A].ping_period_s = 123450007;
+	freeze_redis(A, true);
+	run(5000);
+	refuse(A, REDIS_PORT, BY_SVIPD, "", "BUSY Redis is busy running a script.");
+	freeze_redis(A, false);
+	run(4000);
+	permit(A);
+	run(15000);
+	SAYS(svipctl_health(A), "SVIPD OK");
+	CHECK(world->redis[A].ping_period_s == 7);
+}
