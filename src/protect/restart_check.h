@@ -28,7 +28,7 @@ struct restart_check {
 	svip_ms lost;     /* when the connection to the trusted process ended */
 	svip_ms since;    /* when Redis first answered ROLE, or was found to be stale */
 	svip_ms hopeful;  /* when a replica was last loading, or a failover seemed possible */
-	bool tilted;      /* in RESTART_STALE: a Sentinel has been in TILT */
+	bool tilted;      /* in RESTART_STALE: a TILT has delayed the failover */
 	uint64_t replica_keys; /* in RESTART_STALE: number of keys on the replica with more data */
 };
 

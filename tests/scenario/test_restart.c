@@ -470,6 +470,20 @@ SWEEP_BY(the_replicas_are_kept_from_an_empty_master_until_a_tilt_is_over, 200, 4
 	CHECK(healthy() && lost_writes() == 0);
 }
 
+STORY(one_sentinel_in_tilt_does_not_prolong_the_wait_for_a_failover_that_is_denied)
+{
+	start();
+	for (int h = A; h <= C; h++)
+		refuse(h, SENTINEL_PORT, BY_SVIPD, "SENTINEL FAILOVER", NOPERM);
+	freeze_sentinel(B, true);
+	run(2500);
+	freeze_sentinel(B, false);
+	run(200);
+	restart_a(0, EMPTY);
+	run(10000);
+	CHECK(holder() == A && healthy());
+}
+
 STORY(an_empty_master_serves_after_a_minute_if_the_tilt_never_ends)
 {
 	start();
