@@ -7,20 +7,27 @@
 
 #include <string.h>
 
+static uint64_t
+hash_replid(const struct replication_info *info)
+{
+	return svip_hash(info->id, strlen(info->id));
+}
+
 /*
  * Returns true if the Redis may have replaced its data since the last INFO. No field counts a
- * replica's full resynchronisations, but each one needs a new link, loads keys, and empties the
+ * replica's full resynchronisations, but each one needs a new link, loads keys, forgets the previous replication id, and empties the
  * backlog. The start of a backlog moves otherwise only when that is full.
  */
 static bool
 may_have_reloaded(const struct durability_watch *w, const struct replication_info *info)
 {
 	bool backlog_full = info->offset + 1 >= info->backlog_from + info->backlog_size;
+	bool other_lineage = hash_replid(info) != w->replid && info->promoted_at == 0;
 
 	if (info->master) /* a watch of a master ends with its replication id */
 		return false;
-	return replication_run_id(info) != w->run_id || (w->unlinked && info->linked) ||
-	       info->keys_loaded != w->keys_loaded ||
+	return replication_run_id(info) != w->run_id || other_lineage ||
+	       (w->unlinked && info->linked) || info->keys_loaded != w->keys_loaded ||
 	       (info->backlog_from != w->backlog_from && !backlog_full);
 }
 
@@ -56,6 +63,7 @@ durability_observe(struct durability_watch *w, const struct replication_info *in
 	w->unlinked = !info->linked;
 	w->rewrite_s = info->aof_rewrite_s;
 	w->run_id = replication_run_id(info);
+	w->replid = hash_replid(info);
 	w->keys_loaded = info->keys_loaded;
 	w->backlog_from = info->backlog_from;
 }

@@ -29,7 +29,7 @@ struct durability_watch {
 	/* From the last INFO: */
 	bool aof, unlinked;
 	int rewrite_s;
-	uint64_t run_id, keys_loaded, backlog_from;
+	uint64_t run_id, replid, keys_loaded, backlog_from;
 };
 
 /* Adds an INFO that has the sections on persistence and replication. */

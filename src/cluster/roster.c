@@ -18,7 +18,7 @@ enum {
 	EVICTING_MS = 60000, /* a cache may evict in bursts */
 	REREAD_MS = 2000,    /* the least time between two readings of the settings */
 	VALUE_MAX = 1024,    /* a longer value counts as unknown */
-	STARTING_S = 20,     /* svipd asks every replica twice in this time */
+	STARTING_S = 20,     /* with up to 15 masters, svipd asks each replica twice meanwhile */
 	TAG_USERS = PROFILE_SETTINGS,
 	TAG_MASTERAUTH,
 	/* What a thorough survey reads. The rest matters only if INFO says so. */

@@ -42,6 +42,7 @@ a_rewrite_after_a_complete_file_is_routine(void **state)
 	AFTER(reset(), AOF);
 	AFTER((REWRITING(3), info.offset += 5000, info.backlog_from += 5000), AOF);
 	AFTER((REWRITING(0), info.aof_rewrite_failed = true), AOF);
+	AFTER((info.id[0] = 'b', info.promoted_at = 2500), AOF);
 	AFTER(info.linked = false, AOF);
 }
 
@@ -53,6 +54,8 @@ each_sign_of_a_resynchronisation_makes_a_rewrite_the_first(void **state)
 	AFTER((REWRITING(1), info.keys_loaded++), UNFINISHED_AOF);
 	AFTER(reset(), AOF);
 	AFTER((REWRITING(3), info.backlog_from = info.offset), UNFINISHED_AOF);
+	AFTER(reset(), AOF);
+	AFTER((REWRITING(3), info.id[0] = 'b'), UNFINISHED_AOF);
 	AFTER((reset(), info.linked = false), AOF);
 	AFTER((REWRITING(3), info.linked = true), UNFINISHED_AOF);
 }
