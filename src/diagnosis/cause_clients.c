@@ -101,7 +101,7 @@ static bool
 blame_proxy(struct cause *c, const struct clients_verdict *v, uint16_t port)
 {
 	cause_next(c,
-	    "on the holder, check the proxy's log, and that its backend is the local Redis; %s",
+	    "on the holder, check the proxy's log, that its backend is the local Redis, and that it admits the nodes; %s",
 	    off_line);
 	return cause_say(c,
 	    "%s can't connect to %s port %u as a client: the proxy does not answer, or closes the connection",

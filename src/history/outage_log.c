@@ -47,6 +47,9 @@ find_redis_fault(const struct context *d, int instance, int node, svip_ms now)
 
 	if (texts[redis] == NULL)
 		return (struct fault){ NULL };
+	/* With many masters, a peer's report may be from before the promotion. */
+	if (redis == NODE_REDIS_REPLICA && node != d->core.conf.self)
+		return (struct fault){ NULL };
 	/* Only svipd's own connection may be broken, so the Sentinels must not contradict. */
 	if (redis == NODE_REDIS_STOPPED || redis == NODE_REDIS_SILENT) {
 		struct master_view named = context_master(instance, now);
@@ -115,6 +118,7 @@ static struct fault
 find_probe_fault(const struct context *d, int instance, svip_ms now)
 {
 	const struct clients *clients = &d->slot[instance].clients;
+	uint16_t proxy = set_client_port(d->set, d->slot[instance].conf);
 	struct clients_verdict v;
 
 	clients_verdict(&d->core, clients, now, &v);
@@ -123,6 +127,9 @@ find_probe_fault(const struct context *d, int instance, svip_ms now)
 	/* If the probes have never worked, a firewall may keep out only the nodes. */
 	if (!is_heard(&d->core, v.node, now) ||
 	    clients_found_by(&d->core, clients, v.node, now)->ever == 0)
+		return (struct fault){ NULL };
+	/* Likewise, a proxy that has never answered may hang up only on the nodes. */
+	if (v.word == CLIENTS_FAILS && proxy != 0 && clients->proxy_port != proxy)
 		return (struct fault){ NULL };
 	return (struct fault){ text_of("the client check from %s has the result \"%s\"",
 		                   text_addr(&d->set->node[v.node]), clients_word_text(v.word)),

@@ -38,3 +38,5 @@ def test_a_slow_disk_puts_no_sentinel_into_tilt(make_cluster, tmp_path_factory, 
         assert min(c.hosts[node].log("sentinel").count("+elected-leader") for node in ("h2", "h3")) >= MASTERS // 3
     if event == "stop":
         assert c.hosts["h1"].procs.pop("svipd").wait(20) == 0
+        # A new holder's last report of its Redis may be from before the promotion.
+        assert [line for node in c.nodes for line in c.hosts[node].log().splitlines() if "outage" in line and "is a replica" in line] == []

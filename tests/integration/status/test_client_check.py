@@ -6,6 +6,7 @@ import errno
 import shutil
 import socket
 import sys
+import time
 from pathlib import Path
 
 import netns
@@ -157,4 +158,6 @@ def test_a_proxy_that_has_never_had_a_backend_is_at_fault(make_cluster, check):
     eventually(lambda: all(clients(c, n)["reachable"] is False for n in c.nodes), c.describe, patience=40)
     eventually(lambda: c.svipctl("h1", "health").returncode == 2, c.describe)
     assert "backend" in c.svipctl("h1", "status").stdout
+    time.sleep(2)
+    assert "outage:" not in c.hosts["h1"].log(), "a proxy that admits only the applications looks the same"
     assert c.holders() == {"h1"}
