@@ -13,7 +13,7 @@
 #include "util/text.h"
 
 enum {
-	SHORTEST_MS = 1000,    /* a shorter gap is part of any move of the VIP */
+	SHORTEST_MS = 2000,    /* a healthy move can take so long, if many masters move at once */
 	USUAL_PAUSE_MS = 3000, /* a healthy handover pauses writes for less */
 	STARTUP_MS = 10000,    /* a cluster that starts has a holder by then */
 	SERVED_MS = 1000,      /* two faults with less service between them are one outage */

@@ -62,7 +62,7 @@ STORY(a_vip_without_a_holder_is_an_outage)
 {
 	start(.manual = true);
 	set_interface(A, false);
-	expect(2000, BEGINS "no node holds the VIP");
+	expect(3000, BEGINS "no node holds the VIP");
 	run(5000);
 	set_interface(A, true);
 	run(8000);
