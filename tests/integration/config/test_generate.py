@@ -189,11 +189,12 @@ def attempt(c, *args):
 
 def advised(done, words):
     """The command in generate's messages that has these words."""
-    return shlex.split(re.search(rf": (\w+-cli .*{words}.*)", done.stderr)[1])
+    return shlex.split(re.search(rf": ((?:env -u \w+ )?\w+-cli .*{words}.*)", done.stderr)[1])
 
 
 @pytest.mark.ci
-def test_it_finds_hidden_replicas_and_says_how_to_remove_a_master_that_it_cannot_use(make_cluster):
+def test_it_finds_hidden_replicas_and_says_how_to_remove_a_master_that_it_cannot_use(make_cluster, monkeypatch):
+    monkeypatch.setenv("REDISCLI_AUTH", "only-for-redis")
     c = make_cluster(start=False, probe=False, instances=[Instance("prod")])
     c.start(svipd=False)
     c.wait_sentinels()
@@ -210,7 +211,8 @@ def test_it_finds_hidden_replicas_and_says_how_to_remove_a_master_that_it_cannot
             done = attempt(c)
             assert done.returncode == status and re.search(f"mymaster: .*{words}", done.stderr), done
             assert written(done.stdout)[1] == ["prod"] * (status == 0)
-            assert netns.run(c.hosts["h2"].ns, *advised(done, "SENTINEL REMOVE mymaster")).strip() == "OK"
+            pasted = netns.run(c.hosts["h2"].ns, "sh", "-c", shlex.join(advised(done, "SENTINEL REMOVE mymaster")) + " 2>&1")
+            assert pasted.strip() == "OK"
     assert written(attempt(c).stdout)[1] == ["prod"]
 
 
