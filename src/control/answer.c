@@ -232,6 +232,15 @@ verdict(const char *name, bool ready, bool pending, enum cause_code cause, const
 	    "next", next[0] != '\0' ? next : NULL));
 }
 
+/* Some causes begin with their instance's name, which wait-ready prints itself. */
+static const char *
+skip_name(const char *text, const char *name)
+{
+	const char *prefix = text_of("%s: ", name);
+
+	return strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : text;
+}
+
 /*
  * Returns a reply if `status` would contradict "ready", and otherwise NULL. With more than FEW
  * instances it does not wait for their first measurements, and uses one report for many of them.
@@ -254,7 +263,8 @@ contradiction(const char *name)
 			continue;
 		c = problems_unreachable(r, i, &probing);
 		if (c != NULL)
-			return verdict(name, false, false, c->code, c->text, c->next);
+			return verdict(
+			    name, false, false, c->code, skip_name(c->text, name), c->next);
 		if (many || r->set->n_nodes == 1)
 			break;
 		why = readiness_report_unmeasured(r, i);

@@ -117,3 +117,14 @@ def test_a_name_that_resolves_differently_makes_no_second_holder_and_is_reported
                lambda: f"h2 objects: {causes(c, 'h2')}")
     done = svipctl_generate(c, "h2", c.names["h2"])
     assert done.returncode == 1 and "h2.example: this name resolves to 127.0.1.1 here" in done.stderr and not done.stdout
+
+
+def test_a_holder_whose_name_resolves_to_loopback_is_not_ready(named):
+    c = named
+    c.start_named("h1", lambda text: text.replace(c.address("h1"), "127.0.1.1"))
+    c.start_named("h2")
+    c.start_named("h3")
+    c.wait_holder("h1")
+    eventually(lambda: "not ready: mymaster: Sentinel knows a Redis as h1.example" in c.svipctl("h1", "wait-ready", "3", timeout=20).stdout,
+               c.describe, patience=40)
+    assert not c.instance("h1")["failover"]["ready"]
