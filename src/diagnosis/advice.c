@@ -92,17 +92,6 @@ advise_failover(struct cause *c, const char *host, enum fate fate, bool blocked)
 		    c->next);
 }
 
-/* auto-failover also declines if it does not know the master's offset, which proves nothing. */
-static bool
-is_lack_proven(const struct cause *c)
-{
-	const struct timeline *offsets = &c->slot->timeline;
-
-	if (offsets->replid != 0 && offsets->epoch == report_master(c->report, c->index).epoch)
-		return forecast_replicas_lack(c);
-	return c->slot->readiness.best.copy == COPY_BEHIND || cause_max_loss_forbids(c);
-}
-
 bool
 advice_lost_master(struct cause *c, bool blocked)
 {
@@ -111,16 +100,18 @@ advice_lost_master(struct cause *c, bool blocked)
 	enum fate fate = master_fate(c);
 	char host[SVIP_HOST_MAX];
 	struct master_view named = report_master(c->report, c->index);
+	bool only_redis_stopped =
+	    fate == FATE_STOPPED && c->core->peer[node].incarnation == known->master_incarnation;
 	bool restart_is_quicker =
-	    known->master_aof && fate == FATE_STOPPED && !tracker_in_sentinel(&named);
+	    known->master_aof && only_redis_stopped && !tracker_in_sentinel(&named);
 
 	text_fit(
 	    host, sizeof(host), node != -1 ? text_addr(&c->set->node[node]) : named.master->name);
 	c->decisive = true;
-	c->urgent = is_lack_proven(c) || known->best.copy == COPY_NONE;
+	c->urgent = forecast_replicas_lack(c) || known->best.copy == COPY_NONE;
 	/*
 	 * If both have the data, take the quicker way. An append-only file survives a crash of
-	 * Redis, but loses its last second if the host fails.
+	 * Redis, but loses its last second if the host fails. A new svipd there suggests that it has.
 	 */
 	if (fate == FATE_HANGS)
 		advise_waking(c, host, blocked);

@@ -40,7 +40,7 @@ cause_auto_failover_failed(struct cause *c)
 	cause_say(c, "%s: auto-failover (%s) cannot replace the master: %s", c->conf->name,
 	    trigger_word(t->kind), c->slot->errors->auto_error);
 	o = report_master(c->report, c->index);
-	if (t->failure != FAILURE_LACKING || !o.lost)
+	if (t->failure == FAILURE_OTHER || !o.lost)
 		return true;
 	when = forecast_text(c, TRIGGER_NONE, &blocked);
 	if (blocked)

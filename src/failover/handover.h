@@ -258,6 +258,7 @@ struct handover {
 	const char *next;  /* the operator's next step after a failure; a constant string */
 	char repair[HANDOVER_TEXT_MAX]; /* that step, if `next` is NULL after a failure */
 	bool lacking;                   /* Sentinel could choose a replica that lacks data */
+	bool no_offset;                 /* or rather, the master's last offset is unknown */
 	uint64_t epoch;                 /* of the master */
 	svip_ms now, began, step_began, limit;
 	svip_ms lived; /* when the master was last checked as one that is not `dead` */

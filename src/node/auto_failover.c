@@ -230,11 +230,14 @@ gather(int instance, const struct master_view *m, struct trigger_facts *f)
 static void
 on_failed(int instance, const char *why, bool paused)
 {
+	const struct handover *h = slot_of(instance)->handover;
+
 	trigger_failed(&slot_of(instance)->trigger, paused, clock_ms());
 	if (master_of(instance)->probes == NULL)
 		return;
-	slot_of(instance)->trigger.failure =
-	    context_get()->slot[instance].handover->lacking ? FAILURE_LACKING : FAILURE_OTHER;
+	slot_of(instance)->trigger.failure = !h->lacking    ? FAILURE_OTHER
+	                                     : h->no_offset ? FAILURE_NO_OFFSET
+	                                                    : FAILURE_LACKING;
 	slot_error_set(context_get()->slot[instance].errors->auto_error, why);
 }
 

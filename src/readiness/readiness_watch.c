@@ -160,6 +160,8 @@ judge(int instance, struct survey *f, svip_ms now)
 		enum node_redis redis =
 		    node_report_of(&context_get()->core, slot, instance, node, now).redis;
 
+		if (f->node[node].master && master != NULL && !master->loading)
+			status->master_incarnation = context_get()->core.peer[node].incarnation;
 		f->node[node].redis_down =
 		    redis == NODE_REDIS_STOPPED || redis == NODE_REDIS_SILENT;
 	}
@@ -201,13 +203,16 @@ judge(int instance, struct survey *f, svip_ms now)
 		if (by->answered && by->monitor.replicas > status->known_replicas)
 			status->known_replicas = by->monitor.replicas;
 	}
-	status->best = update_members(instance, f, status->checked != 0);
-	status->checked = now;
 	status->in_sync = survey.in_sync;
 	status->no_replica = survey.no_replica;
 	status->all_excluded = max_loss_all_excluded(f);
 	status->down_after_ms = survey.down_after_ms;
 	status->delayed_until = survey.delay_ms > 0 ? now + survey.delay_ms : 0;
+	/* A master that is loading has no replicas yet, which does not mean that they lack data. */
+	if (master != NULL && master->loading)
+		f->master_error = "it is loading its data";
+	status->best = update_members(instance, f, status->checked != 0);
+	status->checked = now;
 	status->delays = survey.delays;
 }
 

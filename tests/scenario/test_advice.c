@@ -331,6 +331,40 @@ EVERYWHERE(advice_does_not_take_an_unknown_offset_for_a_lack_of_data)
 	}
 }
 
+/* The master answers the Sentinels while it loads, so its last known offset counts as outdated. */
+STORY(advice_does_not_take_an_outdated_offset_for_a_lack_of_data)
+{
+	start(.before = append_only);
+	svipctl(A, "auto-failover pause");
+	run(4000);
+	power_off(A);
+	run(4000);
+	power_on(A, AOF);
+	crash_redis(A);
+	start_redis(A, AOF, 5000);
+	run(3000);
+	crash_redis(A);
+	svipctl(B, "auto-failover resume");
+	run(15000);
+	for (int h = A; h <= C; h++) {
+		SAYS(svipctl_status(h), "does not know the master's last replication offset");
+		SAYS(first_problem(h, "next"), "wait for the failover");
+	}
+}
+
+STORY(advice_is_the_same_on_all_hosts_after_the_masters_host_has_rebooted)
+{
+	start(.manual = true, .before = append_only);
+	run(4000);
+	power_off(A);
+	run(1000);
+	power_on(A, AOF);
+	crash_redis(A);
+	run(10000);
+	for (int h = A; h <= C; h++)
+		SAYS(first_problem(h, "next"), "wait for the failover");
+}
+
 STORY(advice_does_not_vouch_for_an_append_only_file)
 {
 	start(.manual = true, .before = append_only);
