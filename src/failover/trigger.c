@@ -439,7 +439,8 @@ remote_fault(const struct trigger *t, const struct master_view *m, const struct 
 	    !lasted(&f->vip, REACH_SILENT, f->after_ms) || f->vip_seen || !m->in->link_up)
 		return TRIGGER_NONE;
 	if (heard)
-		return m->in->peer[t->node].holding ? TRIGGER_NONE : TRIGGER_CANNOT_HOLD;
+		return m->in->peer[t->node].holding || f->master_loading ? TRIGGER_NONE
+		                                                         : TRIGGER_CANNOT_HOLD;
 	return (f->vip_never_reached && !left) || may_still_acquire(t, m->core, m->now)
 	           ? TRIGGER_NONE
 	           : TRIGGER_SVIPD_DOWN;

@@ -118,6 +118,7 @@ struct trigger_facts {
 
 	/* On the other nodes: */
 	struct trigger_probe host, vip; /* probes of the master's own address, and of the VIP */
+	bool master_loading;            /* the master's node says that its Redis is loading */
 	bool vip_seen;                  /* another node says that it reaches the VIP */
 	bool vip_never_reached; /* this node has never reached the VIP, even while it was held */
 };

@@ -13,6 +13,7 @@
 #include "failover/failover.h"
 #include "failover/failover_pace.h"
 #include "failover/remote_master.h"
+#include "ipc/node_report.h"
 #include "movers.h"
 #include "net/tcp_probe.h"
 #include "notify.h"
@@ -222,6 +223,9 @@ gather(int instance, const struct master_view *m, struct trigger_facts *f)
 		f->host = master_of(instance)->probes->host.found;
 		f->vip = master_of(instance)->probes->vip.found;
 	}
+	f->master_loading =
+	    m->node != -1 &&
+	    node_report_of(&d->core, slot, instance, m->node, now).redis == NODE_REDIS_LOADING;
 	gather_clients(instance, now, f);
 }
 

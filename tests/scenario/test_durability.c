@@ -253,7 +253,9 @@ SWEEP_BY(a_master_that_returns_within_that_time_stays_unless_its_data_is_old, 0,
 SWEEP_BY(the_peers_do_not_take_a_master_that_loads_for_one_that_cannot_hold, 3000, 18000, 2500)
 {
 	start(.conf = PATIENT);
-	restart_redis(A, at);
+	stop_redis(A);
+	run(1000);
+	start_redis(A, SNAPSHOT, at);
 	run(at + 5000);
 	never(FAILOVER);
 	never("cannot-hold");
