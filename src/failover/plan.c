@@ -66,16 +66,16 @@ descends_from_master(const struct plan_facts *f, const struct dataset *d)
 
 /* An unfinished append-only file is no difference to warn of, but it makes a replica worse. */
 static enum difference_grade
-grade_of(const struct plan_facts *f, const struct replica *r)
+grade_of(const struct replica *r)
 {
 	return replica_awaits_aof(r) && r->differs < DIFFERENCE_DOUBT ? DIFFERENCE_DOUBT
 	                                                              : r->differs;
 }
 
 bool
-plan_is_worse(const struct plan_facts *f, const struct replica *r)
+plan_is_worse(const struct replica *r)
 {
-	return grade_of(f, r) >= DIFFERENCE_WORSE;
+	return grade_of(r) >= DIFFERENCE_WORSE;
 }
 
 /*
@@ -109,7 +109,7 @@ judge(const struct plan_facts *f, const struct replica *r, bool any_offset)
 		return OBSTACLE_DISK;
 	if (r->unfit != NULL)
 		return OBSTACLE_UNFIT;
-	if (grade_of(f, r) > f->tolerated)
+	if (grade_of(r) > f->tolerated)
 		return OBSTACLE_DIFFERS;
 	return f->to.family == 0 || is_named(f, r) ? OBSTACLE_NONE : OBSTACLE_OTHER;
 }
@@ -477,8 +477,8 @@ worst_outcome(const struct plan_facts *f, const struct plan *p)
 
 	for (int i = 0; i < f->n; i++) {
 		if ((outcomes >> i & 1) != 0 && p->obstacle[i] == OBSTACLE_NONE &&
-		    grade_of(f, &f->replica[i]) > worst)
-			worst = grade_of(f, &f->replica[i]);
+		    grade_of(&f->replica[i]) > worst)
+			worst = grade_of(&f->replica[i]);
 	}
 	return worst;
 }

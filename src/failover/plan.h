@@ -65,7 +65,7 @@ struct plan {
 };
 
 /* Returns true if the replica would serve or keep the data less well than its master. */
-bool plan_is_worse(const struct plan_facts *, const struct replica *);
+bool plan_is_worse(const struct replica *);
 
 /* Among replicas with equal data, it prefers one that is not worse, if it can. */
 void plan_make(const struct plan_facts *, struct plan *);

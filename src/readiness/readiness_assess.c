@@ -690,7 +690,7 @@ forecast_delays(const struct survey *f)
 	delays.steering = plan.verdict == PLAN_STEER;
 	for (int i = 0; i < facts.n; i++) {
 		if ((plan_outcomes(&plan) >> i & 1) != 0)
-			delays.worse_target |= plan_is_worse(&facts, &facts.replica[i]);
+			delays.worse_target |= plan_is_worse(&facts.replica[i]);
 	}
 	/* The plan then assumes no steering, but svipd would still try it for a dead host. */
 	delays.steering |= f->leaves_crash && delays.worse_target;
