@@ -16,7 +16,7 @@ from pathlib import Path
 import plan
 import stories
 from checker import READY, SILENCE, Checker
-from cluster import AUTOMATIC_RELEASES, GUARDS, RELEASES, REPO, SENTINEL_PORT, Cluster, Instance, program
+from cluster import AUTOMATIC_RELEASES, GUARDS, RELEASES, REPO, SENTINEL_PORT, Cluster, Instance, program, server_version
 from nemesis import FILLER, GUARD, Nemesis
 from netns import now
 from record import CHUNK, Auditor, Doctor, Record, idle_subscriber
@@ -114,7 +114,7 @@ class Round:
                        family=s.family, lease=s.lease, failover_timeout=s.failover_timeout, log_level="info",
                        down_after=1000 if not s.auto else 5000 if s.seed % 3 == 0 else 30000,
                        settings={"fence": f'"{s.fence}"', **auto},
-                       redis=plan.PERSISTENCE[s.persistence] + "loading-process-events-interval-bytes 1024\n")
+                       redis=plan.PERSISTENCE[s.persistence] + "loading-process-events-interval-bytes 1024\n" * (server_version() >= (7, 0)))
 
     def run(self, during=None):
         """Runs it; the record is complete afterwards. during(cluster, nemesis): is called once all is well."""

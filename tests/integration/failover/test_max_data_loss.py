@@ -104,6 +104,8 @@ def test_full_disks_neither_prevent_a_block_nor_its_end(make_cluster):
         assert done.returncode == 0, done.stdout + done.stderr
         for node in REPLICAS:
             disks.free(node)
+        if info(c, "h2")["rdb_last_bgsave_status"] != "ok":  # Redis 6.2 has tried to synchronise h3 through its disk
+            call(c, "h2", "BGSAVE")  # as status advises
         c.wait_holder("h2")
         c.wait_replicas("h2")
         eventually(lambda: priority(c, "h2") == 100, "the block has ended")
