@@ -12,7 +12,7 @@ import threading
 import time
 from pathlib import Path
 
-from cluster import SENTINEL_PORT, program
+from cluster import SENTINEL_PORT, program, server, server_version
 from resp import Resp, RespError, encode, pairs
 
 HOSTS = {"A": "h1", "B": "h2", "C": "h3"}
@@ -160,9 +160,12 @@ class Fakes(Servers):
 
 
 class RealServers(Servers):
-    """A Cluster that has not been started, with the preload baddisk. It has a method for each verb of the fakes' console."""
+    """A Cluster that has not been started, with the preload baddisk. It has a method for each verb that a sequence uses."""
 
-    OPTIONS = {"down_after": 30000, "failover_timeout": 180000, "redis": "save 3600 1\nloading-process-events-interval-bytes 1024\n"}
+    # The fakes have the defaults of Redis 7.0. Valkey has a larger backlog, and Redis 6.2 synchronises through the disk.
+    OPTIONS = {"down_after": 30000, "failover_timeout": 180000,
+               "redis": "save 3600 1\nrepl-backlog-size 1mb\nrepl-diskless-sync yes\n"
+                        + "loading-process-events-interval-bytes 1024\n" * (server_version() >= (7, 0))}
 
     def __init__(self, c, sentinels):
         super().__init__()
@@ -174,7 +177,8 @@ class RealServers(Servers):
             r.call("MSET", *(word for key in range(1, KEYS + 1) for word in (key, os.urandom(200))))
         for host in HOSTS:
             self.until(lambda: self.call(host, "DBSIZE") == [KEYS], f"{host} has the keys")
-            self.call(host, "SAVE")
+            # SAVE is refused until Redis has collected the child of the first synchronisation.
+            self.until(lambda: self.call(host, "SAVE") == ["OK"], f"{host} has saved them")
 
     def _call(self, host, port, commands, timeout):
         commands, replies = commands.split(";"), []
@@ -231,9 +235,6 @@ class RealServers(Servers):
         self._set(name, "appendonly", "yes")
         self.until(lambda: "aof_rewrite_in_progress:0\r\naof_rewrite_scheduled:0" in self._redis(name, "INFO"), "the AOF is written")
 
-    def _estimate_offsets(self, name, _):
-        """A real server does that by its version."""
-
     def _persist_nothing(self, name, _):
         self._set(name, "save", "")
         (self.c.hosts[name].dir / "redis-6379.d/dump.rdb").unlink()
@@ -264,6 +265,8 @@ class RealServers(Servers):
         self._redis("h1", "CONFIG", "SET", "rdb-key-save-delay", ms * 1000 // KEYS)
 
     def _rewrite_ms(self, name, ms):
+        if server("server") == "valkey-server":  # 9.1 needs no rewrite if it has stored the master's snapshot
+            self._set(name, "repl-diskless-load", "swapdb")
         self._redis(name, "CONFIG", "SET", "rdb-key-save-delay", ms * 1000 // KEYS)
 
     def _load_ms(self, name, ms):

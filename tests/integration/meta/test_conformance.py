@@ -3,10 +3,13 @@
 
 Each sequence is played against both, and the transcripts must be equal. It states no expectations of its own, and waits for a state
 before it looks, so that it does not depend on the machine's speed.
+
+The fakes imitate Redis 7.0. DIFFERENCES and UNPLAYABLE list how the other supported servers depart from that.
 """
 
 import contextlib
 import difflib
+import re
 
 import pytest
 from cluster import server, server_version
@@ -15,6 +18,38 @@ from preload import preload
 
 SEQUENCES = []
 PING_PERIOD = "repl-ping-replica-period"
+
+VALKEY = server("server") == "valkey-server"
+REDIS_6 = server_version() < (7, 0)
+REDIS_8 = not VALKEY and server_version() >= (8, 0)
+VALKEY_9 = VALKEY and server_version() >= (9, 0)
+
+# Whether it applies to this server, a sequence (None: all), and the beginning of the lines that are not compared.
+DIFFERENCES = [
+    # INFO lacks these fields.
+    (REDIS_6, None, ". rdb_last_load_keys_expired|keys loaded"),
+    # A backlog that has been freed keeps its figures.
+    (REDIS_6, "backlog_expires", "A backlog ends at the offset"),
+    # Sentinel does not report that it has failed to write its file.
+    (REDIS_6, "hellos_and_a_full_disk", "B SENTINEL SET"),
+    # The snapshot has a connection of its own, and the replica's state is send_bulk_and_stream until it has been loaded.
+    (REDIS_8, "full_resynchronisation_step_by_step", "A replicas"),
+    # A master with an append-only file counts its writes even without a backlog.
+    (not REDIS_8 and server_version() >= (7, 2), "restarts_from_append_only_files", "A master_repl_offset"),
+    # SENTINEL FAILOVER marks the master as down until the next tick.
+    (VALKEY_9, None, "-sdown: master"),
+]
+
+# Whether it applies to this server, the reason, and the sequences that are skipped.
+UNPLAYABLE = [
+    (REDIS_6, "Redis 6.2 answers nobody while it loads a small file",
+     ["restarts_from_snapshots", "restarts_from_append_only_files", "backlog_outlasts_a_long_load", "full_resynchronisation_step_by_step",
+      "diskless_load_breaks_off", "loading_replica_rejects_the_only_replicaof"]),
+    (REDIS_6, "a master of Redis 6.2 restores no offset from its snapshot",
+     ["keys_expire_only_on_a_master", "shutdown_waits_for_a_replica_and_saves"]),
+    (REDIS_6, "Redis 6.2 neither reports the keys that it has loaded, nor has an append-only file in several parts",
+     ["crash_during_the_first_append_only_file"]),
+]
 
 
 def sequence(sentinels):
@@ -271,7 +306,7 @@ def diskless_load_breaks_off(s):
 def see_start(s, host):
     restart(s, host)
     s.see_info(host)
-    s.see("keys loaded", s.info(host)["rdb_last_load_keys_loaded"])
+    s.see("keys loaded", s.info(host).get("rdb_last_load_keys_loaded"))
 
 
 @sequence(sentinels=False)
@@ -346,6 +381,7 @@ def rejected_writes_are_confirmed_and_counted(s):
     s.see_call("A", "SET 2001 x;SET 2002 x;WAIT 2 5000")
     s.see_call("B", "REPLICAOF NO ONE")
     s.see("rejected", [s.info(host)["unexpected_error_replies"] for host in "ABC"])
+    s.do("lock_out", "B", True)  # or it would soon receive those writes again
     restart(s, "B")
     s.see("rejected after a restart", s.info("B")["unexpected_error_replies"])
 
@@ -467,19 +503,29 @@ def reset_in_tilt_and_with_a_dead_master(s):
     s.see_call("B", "SENTINEL REPLICAS mymaster;SENTINEL FAILOVER mymaster")
 
 
+def omit_differences(transcript, play):
+    patterns = [pattern for applies, name, pattern in DIFFERENCES if applies and name in (None, play.__name__)]
+    return [line for line in transcript if not any(re.match(pattern, line) for pattern in patterns)]
+
+
 def compare(make_cluster, tmp_path_factory, play, sentinels):
+    for applies, reason, names in UNPLAYABLE:
+        if applies and play.__name__ in names:
+            pytest.skip(reason)
     with contextlib.closing(Fakes(sentinels)) as fakes:
+        for host in "ABC":
+            fakes.do("estimate_offsets", host, REDIS_8)
         play(fakes)
     c = make_cluster(start=False, probe=False, **RealServers.OPTIONS)
     with preload(tmp_path_factory, "baddisk")():
         real = RealServers(c, sentinels)
         play(real)
-    differences = "\n".join(difflib.unified_diff(real.transcript, fakes.transcript, "real", "fake", n=1, lineterm=""))
-    assert real.transcript and not differences, differences
+    said, imitated = omit_differences(real.transcript, play), omit_differences(fakes.transcript, play)
+    differences = "\n".join(difflib.unified_diff(said, imitated, "real", "fake", n=1, lineterm=""))
+    assert said and not differences, differences
 
 
 @pytest.mark.ci
-@pytest.mark.skipif(server_version() != (7, 0), reason="the fakes imitate Redis 7.0")
 @pytest.mark.parametrize("play, sentinels", SEQUENCES)
 def test_the_fakes_conform(make_cluster, tmp_path_factory, play, sentinels):
     compare(make_cluster, tmp_path_factory, play, sentinels)
@@ -487,7 +533,6 @@ def test_the_fakes_conform(make_cluster, tmp_path_factory, play, sentinels):
 
 def replica_restarts_from_its_append_only_file(s):
     s.do("use_aof", "B")
-    s.do("estimate_offsets", "B", server("server") == "redis-server" and server_version() >= (8, 0))
     s.see_call("A", "SET 2001 x;SET 2002 x;WAIT 2 5000")
     lock_out(s, "B")
     restart(s, "B")
