@@ -9,11 +9,11 @@ from pathlib import Path
 
 from cluster import REPO, program
 
-VERSION = "0.8.0"
+VERSION = "0.9.0"
 
 
 def default_folder():
-    return Path(program("svipd")).parent / "baseline"
+    return Path(program("svipd")).parent / "baseline" / VERSION
 
 
 def present(folder):
