@@ -4,6 +4,7 @@
     run --jobs 10                           the tables of doc/RESULTS.md
     run --runs 1 --only svipd --scenario planned
     run --parts fleet --fleet 20            one part
+    run --parts moves --jobs 5              the slowest of 100 planned moves
     run --parts sequences --seeds 7,12      some twins again
 
 Every result is appended to bench.jsonl in the output folder at once, and the clusters' logs are kept in logs/ there. What is measured
@@ -24,6 +25,7 @@ import fleet
 import hostile
 import jobs
 import large
+import moves
 import progress
 import report
 import request_cost
@@ -39,7 +41,7 @@ from ways import TIMINGS, WAYS
 
 ALONE = ("path", "request", "steady", "scale", "fleet", "hostile", "large", "load", "chaos", "coverage")  # these need the machine to themselves
 SHARED = ("scenes", "twins", "sequences")  # these mostly wait, and share one pool
-PARTS = ALONE + SHARED
+PARTS = ALONE + ("moves",) + SHARED  # the moves have a small pool of their own
 USUAL = tuple(part for part in PARTS if part not in ("load", "chaos", "coverage"))
 OURS = ("svipd", "fast")
 SWEEP, SWEPT = ("kill", "power"), ("svipd", "haproxy")  # the scenes and the ways that are tried with shorter timeouts
@@ -61,6 +63,7 @@ def arguments():
     p.add_argument("--runs", type=int, default=3, metavar="N", help="of each scene with svipd, and with shorter timeouts (3)")
     p.add_argument("--other-runs", type=int, default=1, metavar="N", help="of each scene with the other ways (1)")
     p.add_argument("--crashes", type=int, default=50, metavar="N", help="runs of svipd's crash scene, for its percentiles (50)")
+    p.add_argument("--moves", type=int, default=100, metavar="N", help="planned ones at random moments, for the slowest (100)")
     p.add_argument("--situations", type=int, default=60, metavar="N", help="random ones for the twins, with seeds from 1 (60)")
     p.add_argument("--sequences", type=int, default=30, metavar="N", help="random sequences of faults, with seeds from 1 (30)")
     p.add_argument("--seeds", type=numbers, metavar="N,...", help="only these situations and sequences")
@@ -78,7 +81,7 @@ def arguments():
     p.add_argument("--sync-delays", type=numbers, default="0,10", metavar="MS,...", help="added to each fsync of those servers (0,10)")
     p.add_argument("--megabytes", type=int, default=1000, metavar="N", help="on each host of the large cluster (1000)")
     p.add_argument("--baseline", type=Path, metavar="DIR", help=f"where svipd and svipctl {baseline.VERSION} are, or will be built with "
-                   "the same arguments to configure (baseline, beside svipd)")
+                   "the same arguments to configure (in baseline, beside svipd)")
     p.add_argument("--no-baseline", action="store_true", help=f"do not compare the idle cost with that of {baseline.VERSION}")
     p.add_argument("--chaos", type=int, default=3600, metavar="N", help="seconds of chaos, shared among the jobs (3600)")
     p.add_argument("--jobs", type=int, default=1, metavar="N", help="clusters at the same time (1); more is noise for all")
@@ -101,6 +104,8 @@ def arguments():
         for name in given:
             if name not in known:
                 p.error(f"{name}: not one of {', '.join(known)}")
+    if args.moves < 1:
+        p.error(f"--moves {args.moves}: not a positive number; --skip moves leaves that part out")
     if not 1 <= args.fleet <= fleet.MOST:
         p.error(f"--fleet {args.fleet}: not between 1 and {fleet.MOST}")
     args.parts = [part for part in args.parts if part not in args.skip]
@@ -137,6 +142,11 @@ def lone_jobs(args):
     return [Job("baseline", 900)] * bool(compared) + [job for part in ALONE if part in args.parts for job in each[part]]
 
 
+def move_jobs(args):
+    """A job's number is the count of the moves before its series."""
+    return [Job("moves", 100 + 60 * moves.SERIES, before) for before in range(0, args.moves, moves.SERIES) if "moves" in args.parts]
+
+
 def shared_jobs(args):
     """All series advance at the same pace: the first run of every scene comes first, and a shortage of time shortens each alike."""
     placed = []
@@ -154,7 +164,7 @@ def shared_jobs(args):
 
 def work(args, write):
     part, *what = args.job.split()
-    folder = args.out / "logs" / "-".join([part, *what, *[args.number] * (part in ("scenes", "load"))])
+    folder = args.out / "logs" / "-".join([part, *what, *[args.number] * (part in ("scenes", "load", "moves"))])
     release = (args.baseline or baseline.default_folder()).resolve()
     compared = baseline.present(release) and not args.no_baseline
     if part == "baseline":
@@ -180,6 +190,8 @@ def work(args, write):
         robustness.chaos(args.chaos, args.jobs, args.out, write)
     elif part == "coverage":
         robustness.coverage(args.out, write)
+    elif part == "moves":
+        moves.measure(min(moves.SERIES, args.moves - int(args.number)), write, folder)
     elif part == "scenes":
         write(scenes.run(*what, folder))
     else:
@@ -196,6 +208,7 @@ def measure(args, results):
     runner = jobs.Runner(results, 60 * args.minutes, lambda record: print(time.strftime("%T"), progress.line(record), flush=True))
     for job in lone_jobs(args):
         runner.do(job)
+    runner.pool(move_jobs(args), min(args.jobs, moves.CLUSTERS))
     runner.pool(shared_jobs(args), args.jobs)
     return runner.errors
 

@@ -6,6 +6,7 @@ import statistics
 # kind of record -> the fields that are shown
 SHOWN = {
     "scene": ("outage", "two", "lost", "told", "waited"),
+    "move": ("logs", "move", "outage", "full_syncs", "lost", "problems"),
     "load": ("outage", "after_word", "needless", "lost"),
     "twin": ("outage", "lost", "requested", "problems"),
     "sequence": ("outage", "lost", "requested", "problems"),

@@ -130,6 +130,16 @@ def spread_table(records):
     return text and f"### Spread\n\n{head('svipd, s', 'runs', 'shortest', 'median', '95 %', 'longest')}{text}\n"
 
 
+def moves_table(records):
+    rows = [r for r in records if r["bench"] == "move"]
+    if not rows:
+        return ""
+    return ("### Planned moves at random moments, with the recommended settings\n\n"
+            + head("moves", "failed", "outage, s: median", "slowest", "full resynchronisations", "writes lost", texts=0)
+            + row(len(rows), sum(bool(r["problems"]) for r in rows), median_outage(rows), f"{max(map(outage, rows)) / 1000:.2f}",
+                  sum(r["full_syncs"] for r in rows), sum(r["lost"] for r in rows)) + "\n")
+
+
 def sweep_table(records):
     columns = list(dict.fromkeys((r["scene"], r["who"]) for r in records if r["bench"] == "scene" and r["timing"] != "default"))
     if not columns:
@@ -329,7 +339,7 @@ def markdown(records, out, details=True):
     """The tables that help to choose a tool; draws the timelines into out/. The details are for developers: single seeds, and the
     earlier release."""
     records = [r for r in records if details or r.get("who") != VERSION]
-    text = preface(records) + scene_tables(records)
+    text = preface(records) + scene_tables(records) + moves_table(records)
     text += twins_table(records, "twin", "situations", situation_text, details)
     text += twins_table(records, "sequence", "sequences", sequence_text, details)
     text += steady_table(records)
