@@ -10,6 +10,7 @@ EXTRA_DIST += \
 	%D%/demo \
 	%D%/lib/debian-root.sh \
 	%D%/lib/prepare.sh \
+	%D%/lib/servers.sh \
 	%D%/lib/steps.sh \
 	%D%/lib/tests.sh \
 	%D%/package \
