@@ -232,7 +232,7 @@ def request_table(records):
 
 
 def headline(records):
-    """The table of the README."""
+    """The table of the README, with the better of the two keepalived setups, and the figures for short timeouts."""
     def cell(runs):
         if not runs:
             return "–"
@@ -240,10 +240,14 @@ def headline(records):
         loss = f", {'up to ' * (min(lost) < max(lost))}{max(lost)} writes lost" if max(lost) else ""
         return time + " s" * (time != "never") + loss
 
-    text = "| outage, with Sentinel's default timings | svipd | keepalived | Sentinel-aware client |\n|---|---|---|---|\n"
+    text = "| outage, with Sentinel's default timings | svipd | keepalived, tuned | Sentinel-aware client |\n|---|---|---|---|\n"
     for scene in ("kill", "restart", "restart-all", "restart-empty", "power", "reboot", "planned", "manager-kill"):
-        cells = (cell(scene_runs(records, scene=scene, who=who)) for who in ("svipd", "keepalived", "redis-py"))
+        cells = (cell(scene_runs(records, scene=scene, who=who)) for who in ("svipd", "tuned", "redis-py"))
         text += f"| {HEADLINES.get(scene, SCENES[scene][1])} | {' | '.join(cells)} |\n"
+    short = [scene_runs(records, scene="power", who=who, timing=timing) for timing in ("5s", "3s") for who in ("svipd", "haproxy")]
+    if all(short):
+        text += ("\nWith a short `down-after-milliseconds`, svipd has little or no lead after a power loss. At 5000, the outage is {} with svipd and {} with HAProxy.\n"
+                 "At 3000, it is {} and {}.\n").format(*(median_outage(runs) + " s" for runs in short))
     return text
 
 

@@ -53,7 +53,7 @@ def draw(scene, rows):
            '<rect width="100%" height="100%" fill="white"/>',
            f'<text x="10" y="20" font-size="15" font-weight="bold">{escape(SCENES[scene][1])}</text>',
            '<text x="10" y="40">Time 0 is the event; dashed: a majority of Sentinels names the new master. '
-           'Of each way the run with the median outage.</text>']
+           'Each row is one run: the median, if a tool ran several times.</text>']
 
     def bar(a, b, y, h, colour, title):
         svg.append(f'<rect x="{x(a):.1f}" y="{y}" width="{max(0.8, x(b) - x(a)):.1f}" height="{h}" fill="{colour}"><title>{escape(title)}</title></rect>')
