@@ -15,8 +15,9 @@ hash_replid(const struct replication_info *info)
 
 /*
  * Returns true if the Redis may have replaced its data since the last INFO. No field counts a
- * replica's full resynchronisations, but each one needs a new link, loads keys, forgets the previous replication id, and empties the
- * backlog. The start of a backlog moves otherwise only when that is full.
+ * replica's full resynchronisations, but each one needs a new link, loads keys, forgets the
+ * previous replication id, and empties the backlog. The start of a backlog moves otherwise only
+ * when that is full.
  */
 static bool
 may_have_reloaded(const struct durability_watch *w, const struct replication_info *info)

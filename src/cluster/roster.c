@@ -201,9 +201,9 @@ on_setting(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 
 /*
  * With `user default off`, Redis 7.0 and Valkey refuse the transactions in their own append-only
- * file, count that like rejected commands, and then resynchronise in full. So a count is no evidence
- * before a Redis' first link. Nor is it just after that link, if the ACL has refused as many
- * commands. A svipd that comes later cannot tell, and keeps the warning.
+ * file, count that like rejected commands, and then resynchronise in full. So a count is no
+ * evidence before a Redis' first link. Nor is it just after that link, if the ACL has refused as
+ * many commands. A svipd that comes later cannot tell, and keeps the warning.
  */
 void
 roster_read_link(struct roster_entry *e, const struct replication_info *info)

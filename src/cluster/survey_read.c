@@ -129,7 +129,7 @@ const char *
 survey_node_unfit(int instance, enum survey_user user, int node, svip_ms now)
 {
 	const struct core *c = &context_get()->core;
-	/* In a failover, this node is fit even without contact to the holder that is being replaced. */
+	/* In a failover, this node is fit even without contact to the old holder. */
 	int holder = survey_is_urgent(user) ? -1 : core_holder(c, instance, now);
 	const char *why = node == c->conf.self ? self_unfit(c, &c->inst[instance], holder, now)
 	                                       : peer_unfit(c, instance, node, now);

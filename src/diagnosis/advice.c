@@ -111,7 +111,8 @@ advice_lost_master(struct cause *c, bool blocked)
 	c->urgent = forecast_replicas_lack(c) || known->best.copy == COPY_NONE;
 	/*
 	 * If both have the data, take the quicker way. An append-only file survives a crash of
-	 * Redis, but loses its last second if the host fails. A new svipd there suggests that it has.
+	 * Redis, but loses its last second if the host fails. A new svipd there suggests that it
+	 * has.
 	 */
 	if (fate == FATE_HANGS)
 		advise_waking(c, host, blocked);

@@ -52,7 +52,7 @@ trigger_master_lives(enum trigger_kind kind)
 enum trigger_failure {
 	FAILURE_NONE,
 	FAILURE_LACKING,   /* Sentinel could promote a replica that lacks the data */
-	FAILURE_NO_OFFSET, /* the master's offset is unknown, so a replica may or may not lack data */
+	FAILURE_NO_OFFSET, /* the master's offset is unknown, so no replica can be judged */
 	FAILURE_OTHER,
 };
 

@@ -492,8 +492,8 @@ check_takeover(const struct survey *f, const struct survey_sentinel *s, struct r
 }
 
 /*
- * On a standby: checks that no difference from the master rules the local Redis out, and that it has
- * stored the data of its last resynchronisation.
+ * On a standby: checks that no difference from the master rules the local Redis out, and that it
+ * has stored the data of its last resynchronisation.
  */
 static bool
 check_own(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)

@@ -545,8 +545,8 @@ has_stale_role(const struct survey *f, struct readiness *v)
 }
 
 /*
- * Checks that each standby's Redis runs and can be reached. Sentinel's list alone cannot tell that, because it also has the
- * replicas that were removed on purpose.
+ * Checks that each standby's Redis runs and can be reached. Sentinel's list alone cannot tell that,
+ * because it also has the replicas that were removed on purpose.
  */
 static bool
 check_standbys(const struct survey *f, struct readiness *v)

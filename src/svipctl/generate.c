@@ -151,7 +151,8 @@ is_down(const redisReply *r)
 
 /*
  * Looks a name up. Chooses a loopback address only if the name has no other, and prefers the first
- * node's address family, because all nodes must have the same family. The result is that of getaddrinfo().
+ * node's address family, because all nodes must have the same family. The result is that of
+ * getaddrinfo().
  */
 static int
 look_up(const struct found *f, const char *name, struct svip_addr *best)
