@@ -46,16 +46,16 @@ find_redis_fault(const struct context *d, int instance, int node, svip_ms now)
 	svip_ms since = now;
 
 	if (texts[redis] == NULL)
-		return (struct fault){ NULL };
+		return (struct fault){ 0 };
 	/* With many masters, a peer's report may be from before the promotion. */
 	if (redis == NODE_REDIS_REPLICA && node != d->core.conf.self)
-		return (struct fault){ NULL };
+		return (struct fault){ 0 };
 	/* Only svipd's own connection may be broken, so the Sentinels must not contradict. */
 	if (redis == NODE_REDIS_STOPPED || redis == NODE_REDIS_SILENT) {
 		struct master_view named = context_master(instance, now);
 
 		if (named.node == node && !named.lost)
-			return (struct fault){ NULL };
+			return (struct fault){ 0 };
 		if (named.node == node)
 			since = named.alive;
 	}
@@ -85,7 +85,7 @@ find_fault_without_holder(const struct context *d, int instance, svip_ms now)
 {
 	struct master_view named = context_master(instance, now);
 	int master = named.majority ? named.node : -1;
-	struct fault f = { NULL };
+	struct fault f = { 0 };
 
 	if (master != -1)
 		f = find_redis_fault(d, instance, master, now);
@@ -123,14 +123,14 @@ find_probe_fault(const struct context *d, int instance, svip_ms now)
 
 	clients_verdict(&d->core, clients, now, &v);
 	if (!d->set->client_check || v.word == CLIENTS_UNKNOWN || v.fine > 0)
-		return (struct fault){ NULL };
+		return (struct fault){ 0 };
 	/* If the probes have never worked, a firewall may keep out only the nodes. */
 	if (!is_heard(&d->core, v.node, now) ||
 	    clients_found_by(&d->core, clients, v.node, now)->ever == 0)
-		return (struct fault){ NULL };
+		return (struct fault){ 0 };
 	/* Likewise, a proxy that has never answered may hang up only on the nodes. */
 	if (v.word == CLIENTS_FAILS && proxy != 0 && clients->proxy_port != proxy)
-		return (struct fault){ NULL };
+		return (struct fault){ 0 };
 	return (struct fault){ text_of("the client check from %s has the result \"%s\"",
 		                   text_addr(&d->set->node[v.node]), clients_word_text(v.word)),
 		now - (CLIENTS_SURE - 1) * CLIENTS_RETRY_MS };
@@ -233,7 +233,7 @@ outage_log_tick(void)
 	CORE_EACH(i, &d->core) {
 		struct outage_log *l = &master_of(i)->outages;
 		int holder = core_holder(&d->core, i, now);
-		struct fault f = { NULL };
+		struct fault f = { 0 };
 
 		if (l->last_end == 0)
 			l->last_end = now;
