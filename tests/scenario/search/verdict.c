@@ -9,7 +9,8 @@
 enum { RATE_RUNS = 10000, NOTICEABLE_MS = 1000 };
 
 /*
- * With several faults, so many of RATE_RUNS were measured to break a rule; see tests/RULES.md.
+ * With several faults, so many of RATE_RUNS were measured to break a rule. A later, higher count
+ * does not raise a rate; see tests/RULES.md.
  */
 static const struct {
 	const char *name;
@@ -21,7 +22,7 @@ static const struct {
 	[BOUND] = { "bound", 2 },
 	[TRUTH] = { "truth", 18 },
 	[PAUSED] = { "paused", 0 },
-	[NO_HARM] = { "no-harm", 45 },
+	[NO_HARM] = { "no-harm", 25 },
 };
 static const struct {
 	const char *name;
