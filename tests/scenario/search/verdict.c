@@ -22,7 +22,7 @@ static const struct {
 	[BOUND] = { "bound", 2 },
 	[TRUTH] = { "truth", 18 },
 	[PAUSED] = { "paused", 0 },
-	[NO_HARM] = { "no-harm", 25 },
+	[NO_HARM] = { "no-harm", 45 },
 };
 static const struct {
 	const char *name;
