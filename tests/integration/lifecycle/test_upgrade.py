@@ -249,6 +249,8 @@ def said(c, inst):
     c.wait_settled(but=["h1"], instance=inst)
     netns.end_process(listener)
     found |= {f"events{p}" for line in events.read_text().splitlines() for p in fields(json.loads(line))}
+    if c.hosts["h1"].release is None:  # some metrics appear only after the first readiness check of the new master
+        eventually(lambda: f'svipd_vip_takeover_seconds{{vip="{inst.name}"}}' in c.svipctl("h1", "metrics").stdout, "readiness is known")
     for name in c.nodes:
         found |= {f"{line}{p}" for line, again in questions(c) for p in fields(ask_to_the_end(c, name, line, again))}
         found |= {f"health{p}" for p in fields(json.loads(c.svipctl(name, "-j", "health").stdout))}

@@ -225,6 +225,7 @@ def test_refused_writes_and_a_reset_of_the_sentinels_are_shared_with_0_7_0(make_
     writer = c.writer()
     for name in "h2", "h3":
         call(c, name, "CONFIG", "SET", "replica-priority", 0)  # so that h1 stays the master
+    call(c, "h1", "CONFIG", "SET", "repl-diskless-sync", "yes")  # the default only since Redis 7.0
     call(c, "h1", "CONFIG", "SET", "repl-diskless-sync-delay", 5)
     call(c, "h1", "CONFIG", "REWRITE")
     killed = c.kill_redis("h1")
