@@ -199,7 +199,7 @@ def test_a_reset_makes_the_sentinels_forget_a_replica_and_a_sentinel(make_cluste
     hosts[1].sh(f"systemctl stop $R-sentinel; echo '{stale}' >>/etc/$R/sentinel.conf; systemctl start $R-sentinel")
     hosts[0].reports("listed twice.*Reset the Sentinels")
     hosts[1].follows("Reset the Sentinels", says="NOAUTH", status=1)
-    for host in *hosts, hosts[1]:
+    for host in hosts[1], *hosts:
         host.follows("Reset the Sentinels", own=ASKPASS)
     assert [(view["replicas"], view["sentinels"]) for view in c.views().values()] == [(2, 3)] * 3
     for name in c.nodes:
