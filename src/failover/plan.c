@@ -72,10 +72,15 @@ grade_of(const struct replica *r)
 	                                                              : r->differs;
 }
 
-bool
-plan_is_worse(const struct replica *r)
+const struct replica *
+plan_find_worse(const struct plan_facts *f, const struct plan *p)
 {
-	return grade_of(r) >= DIFFERENCE_WORSE;
+	for (int i = 0; i < f->n; i++) {
+		if ((plan_outcomes(p) >> i & 1) != 0 &&
+		    grade_of(&f->replica[i]) >= DIFFERENCE_WORSE)
+			return &f->replica[i];
+	}
+	return NULL;
 }
 
 /*

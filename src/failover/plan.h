@@ -64,9 +64,6 @@ struct plan {
 	enum obstacle obstacle[REPLICATION_MAX];
 };
 
-/* Returns true if the replica would serve or keep the data less well than its master. */
-bool plan_is_worse(const struct replica *);
-
 /* Among replicas with equal data, it prefers one that is not worse, if it can. */
 void plan_make(const struct plan_facts *, struct plan *);
 
@@ -76,6 +73,12 @@ plan_outcomes(const struct plan *p)
 {
 	return p->verdict == PLAN_GO ? p->choices : p->verdict == PLAN_STEER ? 1u << p->target : 0;
 }
+
+/*
+ * Returns a replica that may be promoted, and would serve or keep the data less well than its
+ * master. Returns NULL if there is none.
+ */
+const struct replica *plan_find_worse(const struct plan_facts *, const struct plan *);
 
 /* Returns why this replica is not eligible, whatever the others have, or OBSTACLE_NONE. */
 enum obstacle plan_obstacle(const struct plan_facts *, const struct replica *);

@@ -688,10 +688,7 @@ forecast_delays(const struct survey *f)
 	facts_for_plan(f, s, FACTS_IF_DEAD, &facts);
 	plan_make(&facts, &plan);
 	delays.steering = plan.verdict == PLAN_STEER;
-	for (int i = 0; i < facts.n; i++) {
-		if ((plan_outcomes(&plan) >> i & 1) != 0)
-			delays.worse_target |= plan_is_worse(&facts.replica[i]);
-	}
+	delays.worse_target = plan_find_worse(&facts, &plan) != NULL;
 	/* The plan then assumes no steering, but svipd would still try it for a dead host. */
 	delays.steering |= f->leaves_crash && delays.worse_target;
 	return delays;
