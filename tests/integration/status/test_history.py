@@ -116,7 +116,8 @@ def test_an_older_node_makes_the_outage_a_bound_and_erases_none(make_cluster, re
     c.hosts["h1"].release = release
     c.start()
     holder = "h1"
-    for bound in "lower", None:
+    measures = AUTOMATIC_RELEASES.index(release) >= AUTOMATIC_RELEASES.index("0.9.0")  # from then on, the old holder reports the whole outage
+    for bound in None if measures else "lower", None:
         c.wait_holder(holder)
         c.wait_peers()
         c.wait_sentinels()
