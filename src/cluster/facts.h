@@ -71,7 +71,7 @@ struct survey {
 	const char *holder; /* address of the node that holds the VIP; NULL if none does */
 	bool handover_runs, handover_on_stop;
 	bool automatic; /* auto-failover, not Sentinel, would replace a dead host */
-	/* expedite-failover is off or so long that Sentinel would replace a crashed Redis. */
+	/* Sentinel would replace a crashed Redis: expedite-failover is off, or svipd would wait. */
 	bool leaves_crash;
 	/* This node never reaches the VIP, so it cannot tell when nobody has it. */
 	bool vip_never_reached;

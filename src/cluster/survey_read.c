@@ -434,9 +434,8 @@ read_setup(const struct reading *r)
 
 /* ---- all of it ---- */
 
-/* Returns true if Sentinel would go first while svipd waits so long for a dead master. */
-static bool
-is_sentinel_sooner(const struct survey *f, svip_ms wait_ms)
+bool
+survey_is_sentinel_sooner(const struct survey *f, svip_ms wait_ms)
 {
 	int sooner = 0;
 
@@ -456,7 +455,7 @@ replaces_dead_host(const struct survey *f)
 	const struct settings *set = context_get()->set;
 
 	return permit_allows(PERMIT_AUTOMATIC) && set->on_quorum_loss != SET_LOSS_HOLD &&
-	       !is_sentinel_sooner(f, set->auto_failover_after_ms);
+	       !survey_is_sentinel_sooner(f, set->auto_failover_after_ms);
 }
 
 const struct replication_info *
@@ -531,7 +530,8 @@ survey_read(int instance, enum survey_user user, const struct replication_info *
 	for (int k = 0; k < f.n_sentinels; k++)
 		read_sentinel(&r, k);
 	f.automatic = replaces_dead_host(&f);
-	f.leaves_crash = f.set->expedite_ms == 0 || is_sentinel_sooner(&f, f.set->expedite_ms);
+	f.leaves_crash =
+	    f.set->expedite_ms == 0 || survey_is_sentinel_sooner(&f, f.set->expedite_ms);
 	for (int k = 0; k < f.n_sentinels && !survey_is_urgent(user); k++)
 		count_voters(&r, k);
 	if (master == NULL && user != SURVEY_FAILOVER)

@@ -9,6 +9,7 @@
 #include "cluster/master.h"
 #include "cluster/survey.h"
 #include "failover/failover.h"
+#include "failover/plan.h"
 #include "ipc/node_report.h"
 #include "listing.h"
 #include "os/clock.h"
@@ -256,6 +257,43 @@ find_master(int instance, svip_ms now, struct master_view *named)
 }
 
 /*
+ * Returns true if svipd would have to steer, but would first wait for a crashed master because its
+ * successor is worse (check_return() in handover_check.c).
+ */
+static bool
+waits_before_steering(const struct survey *f)
+{
+	static struct plan_facts facts;
+	const struct replica *worse;
+	struct plan plan;
+
+	for (const struct survey_sentinel *s = f->sentinel; s < f->sentinel + f->n_sentinels; s++) {
+		if (!s->confirms || !s->answered)
+			continue;
+		facts_for_plan(f, s, FACTS_IF_DEAD, &facts);
+		plan_make(&facts, &plan);
+		worse = plan.verdict == PLAN_STEER ? plan_find_worse(&facts, &plan) : NULL;
+		/* A successor with an obstacle is reported as such, with or without steering. */
+		if (worse != NULL && worse->differs < DIFFERENCE_REFUSES_WRITES)
+			return facts_pair(f, worse).master.durability != DURABILITY_NOTHING;
+	}
+	return false;
+}
+
+/* Like survey_read(), but `leaves_crash` also allows for the wait for a better master. */
+static struct survey *
+read_survey(int instance, enum survey_user user, svip_ms now)
+{
+	/* After that wait, the next attempt and its steering each take up to a second. */
+	enum { REQUEST_MS = PLAN_PATIENCE_MS + 2000 };
+	struct survey *f = survey_read(instance, user, NULL, now);
+
+	if (f != NULL && survey_is_sentinel_sooner(f, REQUEST_MS))
+		f->leaves_crash |= waits_before_steering(f);
+	return f;
+}
+
+/*
  * Judges the replies to the periodic readiness check, and ends its queries. Returns false if
  * replies are still awaited.
  */
@@ -271,7 +309,7 @@ finish(int instance, svip_ms now)
 
 		if (!late && !survey_complete(instance, SURVEY_PERIODIC))
 			return false;
-		facts = survey_read(instance, SURVEY_PERIODIC, NULL, now);
+		facts = read_survey(instance, SURVEY_PERIODIC, now);
 		if (facts != NULL && facts->resolving && !late)
 			return false;
 		if (facts != NULL)
@@ -381,8 +419,7 @@ void
 readiness_watch_poll(int instance, bool afresh, struct readiness *v)
 {
 	struct readiness_watch *w = &master_of(instance)->readiness;
-	const struct survey *facts =
-	    afresh ? NULL : survey_read(instance, SURVEY_WAIT, NULL, clock_ms());
+	const struct survey *facts = afresh ? NULL : read_survey(instance, SURVEY_WAIT, clock_ms());
 
 	*v = (struct readiness){ .pending = true,
 		.cause = CODE_MEASURING,
@@ -394,7 +431,7 @@ readiness_watch_poll(int instance, bool afresh, struct readiness *v)
 	if (facts == NULL) {
 		survey_thoroughly(instance);
 		(void)survey_begin(instance, SURVEY_WAIT, NULL);
-		facts = survey_read(instance, SURVEY_WAIT, NULL, clock_ms());
+		facts = read_survey(instance, SURVEY_WAIT, clock_ms());
 	}
 	if (facts == NULL || facts->resolving)
 		return;

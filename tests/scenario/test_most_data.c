@@ -385,6 +385,59 @@ SWEEP_BY(a_short_timeout_of_sentinel_does_not_hasten_a_worse_replicas_promotion,
 	CHECK(healthy() && (master() != A) == at && lost_writes() == 0);
 }
 
+/* B lacks a user and C would refuse writes. Sentinel prefers C. */
+static void
+make_both_replicas_worse(void)
+{
+	tell_redis(A, "ACL SETUSER checkout");
+	tell_redis(C, "CONFIG SET replica-priority 50");
+	world->redis[C].maxmemory = 5000000;
+	run(15000);
+}
+
+SWEEP_BY(a_promise_that_needs_steering_allows_for_the_wait_for_a_better_master, 5000, 9000, 4000)
+{
+	bool steers = at == 9000;
+
+	start(.down_after_ms = at, .keys = 10000);
+	make_both_replicas_worse();
+	SAYS(svipctl_status(A), steers ? "failover: degraded" : "failover: NOT READY*maxmemory");
+	crash_redis(A);
+	expect(12000, steers ? "host.B takes the VIP" : "host.C takes the VIP");
+	CHECK((count(STEER) > 0) == steers);
+}
+
+STORY(maintenance_does_not_hide_that_the_only_successor_would_refuse_writes)
+{
+	start(.down_after_ms = 5000, .keys = 10000);
+	world->redis[B].maxmemory = 5000000;
+	SAYS(svipctl(C, "maintenance on"), SUCCESS);
+	run(15000);
+	SAYS(svipctl_status(A), "failover: NOT READY");
+	SAYS(svipctl_wait_ready(A, 5000), "\"ready\":false");
+}
+
+STORY(steering_does_not_cut_short_the_wait_for_a_better_master)
+{
+	start(.down_after_ms = 5000, .keys = 10000);
+	make_both_replicas_worse();
+	stop_redis(A);
+	run(4000);
+	start_redis(A, SNAPSHOT, 0);
+	run(5000);
+	never(STEER);
+	CHECK(master() == A && lost_writes() == 0);
+}
+
+STORY(steering_is_promised_despite_a_short_timeout_if_the_master_persists_nothing)
+{
+	start(.down_after_ms = 5000, .keys = 10000, .before = persist_nothing);
+	make_both_replicas_worse();
+	SAYS(svipctl_status(A), "failover: degraded");
+	crash_redis(A);
+	expect(3000, "host.B takes the VIP");
+}
+
 SWEEP_BY(a_replica_that_is_not_worse_is_promoted_without_a_wait, 0, FLAWS - 1, 1)
 {
 	start_with_worse(at, FLAWS);
