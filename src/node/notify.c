@@ -72,6 +72,18 @@ vips_text(const struct set_instance *conf)
 	return conf->n_addresses > 1 ? text_of("%s+%d", first, conf->n_addresses - 1) : first;
 }
 
+/* Returns what the reason's code does not say about a change of state, or "". */
+static const char *
+explain_change(const struct history_entry *h, int error)
+{
+	if (error != 0)
+		return text_of(": %s", strerror(error));
+	/* A true master has this reason, too, until svipd has checked its role and data. */
+	if (h->to == CORE_WAITING && h->reason == WHY_REDIS_NOT_MASTER)
+		return ": the Sentinels name this node, and svipd is still checking the local Redis";
+	return "";
+}
+
 /* Logs a change of state. `error` is why the kernel refused to add or remove an address, or 0. */
 static void
 log_change(const struct slot *s, const struct history_entry *h, int error)
@@ -89,9 +101,9 @@ log_change(const struct slot *s, const struct history_entry *h, int error)
 
 	log_fields(error != 0 ? SET_LOG_ERROR : SET_LOG_INFO, fields,
 	    sizeof(fields) / sizeof(fields[0]),
-	    "%s: %s -> %s reason=%s epoch=%s %s_ms=%lld confirmations=%d vip=%s%s%s", name, from,
-	    to, reason, epoch, spent, (long long)h->waited_ms, h->confirmations, vips_text(s->conf),
-	    error != 0 ? ": " : "", error != 0 ? strerror(error) : "");
+	    "%s: %s -> %s reason=%s epoch=%s %s_ms=%lld confirmations=%d vip=%s%s", name, from, to,
+	    reason, epoch, spent, (long long)h->waited_ms, h->confirmations, vips_text(s->conf),
+	    explain_change(h, error));
 }
 
 /*

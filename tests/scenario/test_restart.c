@@ -38,6 +38,18 @@ STORY(a_master_that_returns_with_an_old_snapshot_is_replaced)
 	CHECK(count(DISTRUSTED) == 1 && count(DEMOTE) == 1 && lost_writes() == 0 && healthy());
 }
 
+STORY(the_log_explains_why_a_true_master_waits_at_its_start)
+{
+	start(.cold = true);
+	freeze_redis(A, true);
+	for (int h = A; h <= C; h++)
+		start_svipd(h);
+	expect(100, "svipd.A * -> waiting reason=redis-not-master *still checking the local Redis");
+	freeze_redis(A, false);
+	expect(2000, "host.A takes the VIP");
+	CHECK(count("still checking") == 1);
+}
+
 STORY(sentinel_alone_lets_an_empty_master_wipe_the_replicas)
 {
 	start(.manual = true);
