@@ -195,12 +195,25 @@ similar(const json_t *a, const json_t *b)
 	return NULL;
 }
 
+static bool
+is_note(const json_t *problem)
+{
+	return field_is(problem, "severity", "note");
+}
+
+/* A note leaves the health OK, so it must not have the mark of a problem. */
+static const char *
+choose_mark(const json_t *problem)
+{
+	return is_note(problem) ? "note: " : "! ";
+}
+
 /* Removes the later problems that are similar to this one. Returns a remark that names them. */
 static const char *
 take_similar(json_t *problems, size_t at)
 {
 	const json_t *c = json_array_get(problems, at);
-	const char *first = NULL;
+	const char *first = NULL, *kind = is_note(c) ? "note" : "problem";
 	int n = 0;
 
 	for (size_t i = json_array_size(problems) - 1; i > at; i--) {
@@ -213,8 +226,8 @@ take_similar(json_t *problems, size_t at)
 		json_array_remove(problems, i);
 	}
 	if (n > 1)
-		return text_of(" (%s and %d more have similar problems)", first, n - 1);
-	return n == 1 ? text_of(" (%s has a similar problem)", first) : "";
+		return text_of(" (%s and %d more have similar %ss)", first, n - 1, kind);
+	return n == 1 ? text_of(" (%s has a similar %s)", first, kind) : "";
 }
 
 void
@@ -222,7 +235,7 @@ show_problems(const struct out *o, const json_t *answer)
 {
 	json_t *causes = show_causes(answer);
 	json_int_t more = field_int(answer, "problems_more", field_int(answer, "causes_more", 0));
-	const json_t *c;
+	const json_t *c, *worst_hidden = NULL;
 	size_t i;
 
 	json_array_foreach(causes, i, c) {
@@ -231,11 +244,14 @@ show_problems(const struct out *o, const json_t *answer)
 		                                                            : OUT_PLAIN;
 		const char *next;
 
+		/* The worst come first, so those that svipd has left out are no worse than c. */
+		if (i <= PROBLEMS_MAX)
+			worst_hidden = c;
 		if (i >= PROBLEMS_MAX) {
 			more++;
 			continue;
 		}
-		out_wrap(o, colour, "! ",
+		out_wrap(o, colour, choose_mark(c),
 		    text_of("%s%s", field_text(c, "text", "?"), take_similar(causes, i)));
 		next = text_of("%s%s", advice_json_get(c, "next"), contender(answer, c));
 		if (o->plugin && has_bar_in_command(next))
@@ -244,7 +260,7 @@ show_problems(const struct out *o, const json_t *answer)
 			out_next(o, next);
 	}
 	if (more > 0)
-		fprintf(o->file, "! and %lld more\n", more);
+		fprintf(o->file, "%sand %lld more\n", choose_mark(worst_hidden), more);
 	if (i > 0)
 		fputc('\n', o->file);
 	json_decref(causes);

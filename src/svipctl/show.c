@@ -281,7 +281,7 @@ show_status(const struct out *o, const json_t *a)
 		if (!json_is_true(json_object_get(in, "restart_risk")))
 			continue;
 		fputc('\n', o->file);
-		out_wrap(o, OUT_PLAIN, "warning: ",
+		out_wrap(o, OUT_PLAIN, "note: ",
 		    "Redis has no append-only file: if it crashes and is restarted before Sentinel fails over, the replicas copy its old snapshot and acknowledged writes are lost; set auto-failover = on in svipd.conf");
 		break;
 	}

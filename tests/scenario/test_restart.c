@@ -53,7 +53,8 @@ STORY(the_log_explains_why_a_true_master_waits_at_its_start)
 STORY(sentinel_alone_lets_an_empty_master_wipe_the_replicas)
 {
 	start(.manual = true);
-	SAYS(svipctl_status(A), "Redis has no append-only file");
+	SAYS(svipctl_status(A), "note: Redis has no append-only file");
+	SAYS(svipctl_health(A), "SVIPD OK");
 	restart_a(100, EMPTY);
 	run(8000);
 	hands_off();

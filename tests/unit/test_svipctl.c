@@ -379,6 +379,17 @@ two_dead_hosts_are_two_problems(void **state)
 	    "! one\n! two\n  next: this\n\n");
 }
 
+static void
+a_note_does_not_look_like_a_problem(void **state)
+{
+	assert_string_equal(
+	    printed_for(show_problems,
+	        "{'problems':[{'cause':'x','severity':'warning','text':'one'},"
+	        "{'cause':'y','sentinel':'s1','severity':'note','text':'two','next':'this'},"
+	        "{'cause':'y','sentinel':'s2','severity':'note'}],'problems_more':2}"),
+	    "! one\nnote: two (s2 has a similar note)\n  next: this\nnote: and 2 more\n\n");
+}
+
 static const char *
 table_of(const char *moves)
 {
@@ -489,6 +500,7 @@ main(void)
 		cmocka_unit_test(the_history_of_all_nodes_has_each_move_once),
 		cmocka_unit_test(similar_problems_are_shown_as_one),
 		cmocka_unit_test(two_dead_hosts_are_two_problems),
+		cmocka_unit_test(a_note_does_not_look_like_a_problem),
 		cmocka_unit_test(the_history_has_one_column_for_the_outage),
 		cmocka_unit_test(a_wide_history_fits_into_eighty_columns_with_whole_addresses),
 		cmocka_unit_test(the_history_of_all_nodes_prefers_a_report_with_the_outage),

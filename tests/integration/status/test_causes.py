@@ -42,8 +42,9 @@ def agrees(c, name):
     text = {what: flat(out) for what, out in said(c, name).items()}
     first = (c.status(name)["problems"] or [{"text": "", "severity": None}])[0]
     told = flat(first["text"])
+    mark = "note:" if first["severity"] == "note" else "!"
     return (health.returncode == HEALTH[first["severity"]] and told.replace("|", "/") in text["health"]
-            and all(f"! {told}" in text[what] if told else "! " not in text[what] for what in ("status", "why"))
+            and all(f"{mark} {told}" in text[what] if told else "! " not in text[what] for what in ("status", "why"))
             and f"svipd_health {health.returncode}" in text["metrics"])
 
 
