@@ -3,6 +3,7 @@
 #include "poller.h"
 
 #include "cluster/master.h"
+#include "protect/restart_check.h"
 #include "timeline_share.h"
 
 enum {
@@ -27,6 +28,7 @@ static void
 on_info(int instance, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
     const char *text)
 {
+	restart_check_answered(instance, asked, fault);
 	if (fault != REPLY_FINE) {
 		max_loss_watch_refused(instance, fault != REPLY_NO_CONNECTION);
 		return;

@@ -83,6 +83,7 @@ on_role(int instance, svip_ms asked, bool master, enum reply_fault fault, enum c
 	s->redis_loading = fault == REPLY_LOADING;
 	if (s->redis_loading)
 		restart_check_loading(instance);
+	restart_check_answered(instance, asked, fault);
 	if (fault == REPLY_FINE && !restart_check_role(instance, master)) {
 		events_post(.kind = EV_ROLE, .instance = instance, .asked = asked, .error = EAGAIN);
 	} else {

@@ -8,6 +8,7 @@
 #define PROTECT_RESTART_CHECK_H
 
 #include "svip/types.h"
+#include "wire/sentinel_reply.h"
 
 enum restart_step {
 	RESTART_UNCHECKED,
@@ -25,7 +26,7 @@ struct restart_check {
 	bool in_load;     /* it was seen loading since it last refused a connection */
 	int failed_loads; /* how often it has died while loading, since it last answered ROLE */
 	uint64_t run_id;  /* of the Redis that last passed this check; 0: unknown */
-	svip_ms lost;     /* when the connection to the trusted process ended */
+	svip_ms alive;    /* the trusted process' last sign of life; it may have hung since */
 	svip_ms since;    /* when Redis first answered ROLE, or was found to be stale */
 	svip_ms hopeful;  /* when a replica was last loading, or a failover seemed possible */
 	bool tilted;      /* in RESTART_STALE: a TILT has delayed the failover */
@@ -35,6 +36,11 @@ struct restart_check {
 void restart_check_connection(int instance); /* a connection was made, lost or refused */
 /* Handles the local Redis' answer to ROLE. Returns false if the core must not learn of it yet. */
 bool restart_check_role(int instance, bool master);
+/*
+ * Notes the result of a regular query of the local Redis. Samples tell what the master had before a
+ * restart only if it has shown no sign of life long after the last of them.
+ */
+void restart_check_answered(int instance, svip_ms asked, enum reply_fault);
 /* Notes that the local Redis is a master that is still loading its data. */
 void restart_check_loading(int instance);
 /* Returns true while a local master that answers ROLE is being checked. */

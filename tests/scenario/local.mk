@@ -29,6 +29,7 @@ scenario_stories = \
 	%D%/test_recovery.c \
 	%D%/test_refusals.c \
 	%D%/test_restart.c \
+	%D%/test_restart_unnoticed.c \
 	%D%/test_root_causes.c \
 	%D%/test_second_fault.c \
 	%D%/test_settings.c \

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Restarts of the master that are hard to judge, because svipd's view of that Redis has a gap. */
+#include "scenario.h"
+
+#define DISTRUSTED "svipd.? warning: *the local Redis has restarted with less data"
+#define BUSY "BUSY Redis is busy running a script."
+
+/* ---- a master that hangs first ---- */
+
+/* Makes C the master. After two moves, no replica knows the replication id of C's snapshot. */
+static void
+start_with_a_snapshot_that_cannot_be_compared(void)
+{
+	start();
+	tell_redis(C, "SAVE");
+	SAYS(svipctl_handover(A, "to=10.0.0.12"), SUCCESS);
+	run(12000);
+	SAYS(svipctl_handover(B, "to=10.0.0.13"), SUCCESS);
+	run(12000);
+	mark();
+}
+
+static void
+restart_c_and_expect_its_replacement(void)
+{
+	crash_redis(C);
+	permit(C);
+	run(100);
+	start_redis(C, SNAPSHOT, 0);
+	run(12000);
+	BETWEEN(lost_writes(), 0, 0);
+	CHECK(count(DISTRUSTED) == 1 && healthy() && holder() != C);
+}
+
+/* svipd's connection times out after 2 s, and Sentinel waits for 30 s. */
+SWEEP_BY(a_master_that_hangs_before_it_restarts_is_replaced_too, 0, 5, 1)
+{
+	start_with_a_snapshot_that_cannot_be_compared();
+	freeze_redis(C, true);
+	run((int[]){ 500, 1500, 2500, 4000, 12000, 25000 }[at]);
+	restart_c_and_expect_its_replacement();
+}
+
+STORY(a_master_that_is_stuck_in_a_script_before_it_restarts_is_replaced_too)
+{
+	start_with_a_snapshot_that_cannot_be_compared();
+	world->client[0].workload = IDLES;
+	refuse(C, REDIS_PORT, BY_SVIPD, "", BUSY);
+	run(6000);
+	restart_c_and_expect_its_replacement();
+}
+
+/*
+ * The old samples know nothing of the rewrite, so the file seems to have shrunk. With an even `at`
+ * only INFO is denied, otherwise all commands are. From 2 on, ROLE is sent very rarely.
+ */
+SWEEP_BY(old_samples_do_not_count_if_the_master_has_answered_since, 0, 3, 1)
+{
+	start(.before = aof_on_a, .conf = at >= 2 ? "lease = 60s" : "");
+	refuse(A, REDIS_PORT, BY_SVIPD, at % 2 == 0 ? "INFO" : "", NOPERM);
+	run(1000);
+	lock_out(B, true);
+	lock_out(C, true);
+	world->redis[A].aof_base_keys = world->redis[A].aof_changes = 10;
+	run(4000);
+	crash_redis(A);
+	permit(A);
+	run(50);
+	start_redis(A, AOF, 0);
+	run(10000);
+	never(DISTRUSTED);
+	CHECK(holder() == A && lost_writes() == 0);
+}
