@@ -283,6 +283,9 @@ unit_tests = \
 if OPENSSL
 unit_tests += %D%/unit/test_rconn_tls
 endif
+if HTTP
+unit_tests += %D%/unit/test_http
+endif
 if SECCOMP
 unit_tests += %D%/unit/test_sandbox
 endif
