@@ -9,17 +9,12 @@
 
 #include "conf_in.h"
 #include "interfaces.h"
+#include "util/host_address.h"
 #include "util/route.h"
 
 enum { SENTINEL_PORT = 26379, REDIS_PORT = 6379 };
 
 /* ---- Sentinels and nodes ---- */
-
-static bool
-is_multicast(const struct svip_addr *a)
-{
-	return a->family == 4 ? (a->bytes[0] & 0xf0) == 0xe0 : a->bytes[0] == 0xff;
-}
 
 static bool
 is_local(const struct conf_host *host, const struct svip_addr *a)
@@ -45,25 +40,6 @@ conf_sentinel(struct conf_loader *l, const struct conf_value *v, void *to)
 	return NULL;
 }
 
-/* Returns why no host can have this address, or NULL if it is valid. */
-static const char *
-host_fault(const struct svip_addr *a)
-{
-	static const uint8_t zero[16];
-
-	if (a->family == 6 && svip_addr_from6(a->bytes).family == 4)
-		return "is an IPv4 address in IPv6 form: write it as IPv4";
-	if (a->family == 4 ? a->bytes[0] == 0 : memcmp(a->bytes, zero, sizeof(zero)) == 0)
-		return "is not a valid host address";
-	if (is_multicast(a))
-		return "is a multicast address";
-	if (a->family == 4 && a->bytes[0] >= 240)
-		return "is a reserved address";
-	if (a->family == 6 && a->bytes[0] == 0xfe && (a->bytes[1] & 0xc0) == 0x80)
-		return "is a link-local address, which is not reachable without an interface name";
-	return NULL;
-}
-
 const char *
 conf_node(struct conf_loader *l, const struct conf_value *v, void *to)
 {
@@ -74,7 +50,7 @@ conf_node(struct conf_loader *l, const struct conf_value *v, void *to)
 
 	if (strchr(v->text, '/') != NULL || !svip_addr_parse(v->text, &a))
 		return "is not an IP address: write each node's own address, without port and prefix";
-	why = host_fault(&a);
+	why = host_address_fault(&a);
 	if (why != NULL)
 		return why;
 	if (s->n_nodes > 0 && a.family != s->node[0].family)
@@ -170,7 +146,7 @@ conf_group(struct conf_loader *l, const struct conf_value *v, void *to)
 		return NULL;
 	if (!svip_host_parse(v->text, 0, &h) || !svip_host_addr(&h, &s->group))
 		return "is not GROUP, GROUP:PORT, [GROUP]:PORT or off";
-	if (!is_multicast(&s->group))
+	if (!host_address_is_multicast(&s->group))
 		return "is not a multicast address: 239.0.0.0/8 and ff15::/16 are for use within a site";
 	return NULL;
 }
@@ -183,7 +159,7 @@ conf_metrics(struct conf_loader *l, const struct conf_value *v, void *to)
 
 	if (!svip_host_parse(v->text, 0, &h) || !svip_host_addr(&h, &a) || h.port == 0)
 		return "is not ADDRESS:PORT or [IPv6]:PORT";
-	if (is_multicast(&a))
+	if (host_address_is_multicast(&a))
 		return "is a multicast address";
 	*(struct svip_host *)to = h;
 	return NULL;
@@ -251,7 +227,7 @@ conf_address(struct conf_loader *l, const struct conf_value *v, void *to)
 		return "has no network: /32 and /128 are the usual prefixes";
 	if (svip_addr_loopback(&a))
 		return "is a loopback address";
-	why = host_fault(&a);
+	why = host_address_fault(&a);
 	if (why != NULL)
 		return why;
 	if (is_border(&a))
