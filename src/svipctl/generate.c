@@ -6,7 +6,6 @@
 #include "generate_in.h"
 
 #include <err.h>
-#include <errno.h>
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netdb.h>
@@ -342,6 +341,15 @@ add_sentinel(struct found *f, const struct svip_host *h)
 	f->sentinels[f->n_sentinels++] = *h;
 }
 
+static bool
+is_port(const char *text)
+{
+	char *rest;
+	long port = strtol(text, &rest, 10);
+
+	return *rest == '\0' && port >= 1 && port <= UINT16_MAX;
+}
+
 static void
 look_at_master(struct found *f, const struct given *g, const redisReply *master)
 {
@@ -356,6 +364,11 @@ look_at_master(struct found *f, const struct given *g, const redisReply *master)
 			generate_fail(text_host(&f->asked),
 			    text_of("a master's %s is not valid for svipd", told[i]));
 	}
+	if (!is_port(generate_field(master, "port")))
+		generate_fail(name,
+		    text_of(
+		        "Sentinel monitors this master at port %s: give it a port from 1 to 65535",
+		        generate_field(master, "port")));
 	r = ask(&f->sentinel, name, "SENTINEL REPLICAS %s", name);
 	add_node(f, generate_field(master, "ip"), (uint16_t)atoi(generate_field(master, "port")),
 	    !is_down(master));
@@ -384,22 +397,6 @@ look_at_master(struct found *f, const struct given *g, const redisReply *master)
 	freeReplyObject(r);
 }
 
-static bool
-is_local(const struct svip_addr *addr)
-{
-	struct ifaddrs *list;
-	struct svip_addr own;
-	bool found = false;
-
-	if (getifaddrs(&list) == -1)
-		return false;
-	for (const struct ifaddrs *a = list; a != NULL && !found; a = a->ifa_next)
-		found = a->ifa_addr != NULL && svip_addr_from(a->ifa_addr, &own) &&
-		        svip_addr_same(&own, addr);
-	freeifaddrs(list);
-	return found;
-}
-
 /* Returns true if one of these servers runs on the host with that address. */
 static bool
 any_runs_on(
@@ -409,7 +406,8 @@ any_runs_on(
 		struct svip_addr a;
 
 		if (look_up(f, server[i].name, &a) == 0 &&
-		    (svip_addr_same(&a, addr) || (svip_addr_loopback(&a) && is_local(addr))))
+		    (svip_addr_same(&a, addr) ||
+		        (svip_addr_loopback(&a) && generate_is_local(addr))))
 			return true;
 	}
 	return false;
@@ -473,6 +471,10 @@ find_own(struct found *f)
 		    f->interface, IFNAMSIZ, "%.*s", (int)strcspn(a->ifa_name, ":"), a->ifa_name);
 	}
 	freeifaddrs(list);
+	if (f->own != -1 &&
+	    (charset_quote(f->interface) != '"' || strchr(f->interface, '%') != NULL))
+		generate_fail(f->interface,
+		    "the name of this interface can't be written in svipd.conf: rename it");
 }
 
 /*
@@ -586,8 +588,6 @@ check_user(const char *user)
 static void
 check_tls_options(const struct given *g)
 {
-	const char *const files[] = { g->ca_file, g->cert_file, g->key_file };
-
 	if ((g->cert_file == NULL) != (g->key_file == NULL))
 		generate_fail("--cert and --key", "must be given together");
 	if (g->ca_file == NULL && (g->cert_file != NULL || g->server_name != NULL))
@@ -596,10 +596,6 @@ check_tls_options(const struct given *g)
 	if (g->server_name != NULL && svip_name_fault(g->server_name) != NULL)
 		generate_fail(text_of("--server-name \"%s\"", g->server_name),
 		    svip_name_fault(g->server_name));
-	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
-		if (files[i] != NULL && access(files[i], R_OK) == -1)
-			generate_fail(files[i], strerror(errno));
-	}
 }
 
 /* Validates the options, and returns a copy of them with absolute paths. */
@@ -613,6 +609,7 @@ checked(const struct given *g)
 	check_tls_options(g);
 	if (g->redis_user != NULL && g->redis_password_file == NULL)
 		generate_fail("--redis-user", "needs --redis-password-file, too");
+	generate_check_files(g);
 	full.redis_password_file = full_path(g->redis_password_file);
 	full.password_file = full_path(g->password_file);
 	full.ca_file = full_path(g->ca_file);
@@ -775,6 +772,9 @@ config_generate(const struct given *g)
 	signal(SIGPIPE, SIG_IGN); /* a server may hang up before a command is sent */
 	connect_to_sentinel(&f, &given);
 	masters = ask_masters(&f, &given);
+	if (given.user != NULL && given.user[0] != '\0' && !f.sentinel.logged_in)
+		generate_fail("--sentinel-user",
+		    "needs --sentinel-password-file, too; or leave it out, as this Sentinel requires no password");
 	generate_masters_choose(&f.masters, masters, &f.sentinel, &given);
 	if (f.masters.n == 0)
 		generate_fail(text_host(&f.asked), "monitors no master that svipd could follow");
@@ -785,14 +785,17 @@ config_generate(const struct given *g)
 		f.hosts[i] = f.added;
 	}
 	add_readers_with_other_roles(&f);
+	generate_check_nodes(f.node, f.n_nodes);
 	for (size_t i = 0; i < f.masters.n; i++)
 		check_hosts(&f, i);
 	find_own(&f);
 	add_asked(&f);
+	generate_check_sentinels(f.sentinels, f.n_sentinels, f.n_nodes);
 	generate_close(&f.sentinel);
 	if (given.ca_file != NULL)
 		check_certificates(&f, &given);
 	check_passwords(&f, &given);
+	generate_warn_of_exposed_files(&given);
 	signal(SIGPIPE, SIG_DFL);
 	print_file(&f, &given);
 	freeReplyObject(masters);

@@ -6,6 +6,7 @@
  *   generate_masters  which masters svipd can follow
  *   generate_login    which masters take which password
  *   generate_tls      which server-name fits all certificates
+ *   generate_check    refuses what svipd would reject
  *   generate_conn     connections, plain or with TLS, and why they fail
  */
 #ifndef SVIPCTL_GENERATE_IN_H
@@ -58,9 +59,15 @@ void generate_fail(const char *about, const char *why) __attribute__((noreturn))
 /* Prints a key with a quoted text, unless the text is NULL or empty. */
 void generate_print_text(const char *key, const char *text);
 
-/* Reads the first line of a file, without the line ending. Exits if it can't. */
+/*
+ * Reads the first line of a file, without the line ending. Exits if it can't, or if svipd would
+ * reject the file's content.
+ */
 void generate_read_password(const char *file, char out[SET_SECRET_MAX]);
-/* Prompts for a password. Returns false if there is no terminal, or nothing is typed. */
+/*
+ * Prompts for a password. Returns false if there is no terminal, or nothing is typed. Exits if the
+ * password is too long for svipd.
+ */
 bool generate_prompt(const char *prompt, char out[SET_SECRET_MAX]);
 
 /* Connects. A failure shows as a missing reply to the first command. */
@@ -88,6 +95,22 @@ enum { GENERATE_NAMES_MAX = 16 };
  * Returns how many there are. */
 int generate_certificate_names(const struct generate_tls *, const struct svip_host *,
     char names[GENERATE_NAMES_MAX][SVIP_HOST_MAX]);
+
+/* ---- generate_check.c: each check exits if `svipd -t` would reject the result ---- */
+
+/* Checks the password files and TLS files that the options name. */
+void generate_check_files(const struct given *);
+/* Checks the nodes' addresses. The first is a master's. */
+void generate_check_nodes(const struct svip_addr *node, int n);
+void generate_check_sentinels(const struct svip_host *sentinel, int n, int n_nodes);
+/*
+ * Warns of a secret's file whose owner or mode svipd would reject. That is no reason to fail,
+ * because the cure does not change the configuration.
+ */
+void generate_warn_of_exposed_files(const struct given *);
+
+/* Returns true if this host has the address. */
+bool generate_is_local(const struct svip_addr *);
 
 /* ---- generate_tls.c ---- */
 

@@ -7,13 +7,14 @@ import random
 import re
 import select
 import shlex
+import shutil
 import subprocess
 
 from contextlib import contextmanager
 
 import netns
 import pytest
-from certificates import SERVER, Authority, secure
+from certificates import SERVER, Authority, openssl, secure
 from cluster import SENTINEL_PORT, Instance, program
 from diagnoses import verdict
 from fakesentinel import FakeSentinel
@@ -339,3 +340,155 @@ def test_it_warns_of_a_node_without_a_redis_for_one_master(make_cluster):
         netns.eventually(lambda: len(sentinel.call("SENTINEL", "REPLICAS", "other")) == 1, "Sentinel knows the other", patience=30)
     done = attempt(c)
     assert done.returncode == 0 and "other: Sentinel knows no Redis of this master on 10.77.0.13" in done.stderr, done
+
+
+def check_generated(c, text):
+    """Returns the result of svipd -t for a generated file, after README's steps."""
+    path = c.write_config("h2", text.replace("CHANGE-ME", c.all_vips()[0]).replace("/etc/svipd", str(c.dir)))
+    with netns.inside(c.hosts["h2"].ns):
+        return subprocess.run([program("svipd"), "-t", "-f", path], capture_output=True, text=True, timeout=30)
+
+
+def assert_accepted(c, done):
+    tested = check_generated(c, done.stdout)
+    assert done.returncode == tested.returncode == 0, (done, tested)
+
+
+def assert_refused(done, words):
+    assert done.returncode == 1 and words in done.stderr and not done.stdout, done
+
+
+def attempt_typing(c, password, *args):
+    """Runs generate at a terminal, and types Sentinel's password."""
+    keyboard, terminal = pty.openpty()
+    with netns.inside(c.hosts["h2"].ns):
+        process = subprocess.Popen([program("svipctl"), "config", "generate", "--sentinel", SENTINEL, *map(str, args)], stdin=terminal,
+                                   stderr=terminal, stdout=subprocess.PIPE, text=True, start_new_session=True)
+    with process:
+        assert select.select([keyboard], [], [], 30)[0] and b"Password of Sentinel" in os.read(keyboard, 200)
+        os.write(keyboard, password.encode() + b"\n")
+        text = process.communicate(timeout=60)[0]
+    said = os.read(keyboard, 4000).decode()
+    os.close(keyboard), os.close(terminal)
+    return subprocess.CompletedProcess(process.args, process.returncode, text, said)
+
+
+def one_host(make_cluster, **options):
+    """Returns a cluster in which only h1's Redis and Sentinel run."""
+    c = make_cluster(start=False, probe=False, **options)
+    c.start_redis("h1")
+    c.start_sentinel("h1")
+    netns.eventually(lambda: c.sentinel_view("h1"), "Sentinel answers")
+    return c
+
+
+@pytest.mark.ci
+def test_a_password_is_never_cut_and_its_file_is_one_that_svipd_accepts(make_cluster):
+    c = one_host(make_cluster)
+    assert_refused(attempt(c, "--sentinel-user", "svipd"), "--sentinel-user: needs --sentinel-password-file")
+    longest = "p" * 254
+    options = "--sentinel-password-file", "--redis-password-file"
+    files = [c.write_key(longest, name=name) for name in ("sentinel.password", "redis.password")]
+    given = options[0], files[0], options[1], files[1]
+    for port in (6379, SENTINEL_PORT):
+        with c.redis("h1", port) as r:
+            r.call("ACL", "SETUSER", "default", f">{longest}", f">{longest}p", f">{longest * 3}")
+    assert_accepted(c, good := attempt(c, *given))
+    assert_accepted(c, attempt_typing(c, longest))
+    for password in (longest + "p", longest * 3):
+        assert_refused(attempt_typing(c, password), "the password: is too long")
+    for file in files:
+        for text in (longest + "p\n", longest * 3, f"{longest}\n# a remark\n"):
+            file.write_text(text)
+            assert_refused(attempt(c, *given), f"{file}: is too long")
+            assert "at most 255 bytes" in check_generated(c, good.stdout).stderr
+        file.unlink()
+        os.mkfifo(file)
+        assert_refused(attempt(c, *given), f"{file}: is not a regular file")
+        file.unlink()
+        c.write_key(longest, name=file.name).chmod(0o644)
+        done = attempt(c, *given)
+        assert done.stdout == good.stdout and check_generated(c, done.stdout).returncode == 1
+        subprocess.run(re.search(r"svipd will reject .*: (chmod .*)", done.stderr)[1], shell=True, check=True)
+        assert_accepted(c, done)
+
+
+@pytest.mark.ci
+def test_replicas_that_connect_over_ipv6_are_refused_with_advice_that_works(make_cluster):
+    c = one_host(make_cluster)
+    c.start_redis("h2")
+    with netns.eventually(lambda: c.redis("h2"), "Redis listens") as replica, c.redis("h1", SENTINEL_PORT) as sentinel, c.redis("h1") as master:
+        def reset_when_known_as(address):
+            netns.eventually(lambda: re.findall(r"ip=(.*?),", master.call("INFO", "replication")) == [address], "the replica connects", patience=30)
+            sentinel.call("SENTINEL", "RESET", "mymaster")
+            netns.eventually(lambda: [r[r.index("ip") + 1] for r in sentinel.call("SENTINEL", "REPLICAS", "mymaster")] == [address],
+                             "Sentinel knows the replica", patience=30)
+        replica.call("REPLICAOF", c.hosts["h1"].ip6, 6379)
+        reset_when_known_as(c.hosts["h2"].ip6)
+        done = attempt(c)
+        assert_refused(done, f"{c.hosts['h2'].ip6}: Sentinel knows a Redis at this address, which is IPv6 while 10.77.0.11 is IPv4")
+        assert "IPv4 address, and put that address into replica-announce-ip" in done.stderr
+        replica.call("CONFIG", "SET", "replica-announce-ip", c.address("h2"))
+        replica.call("CLIENT", "KILL", "TYPE", "master")
+        reset_when_known_as(c.address("h2"))
+    assert_accepted(c, attempt(c))
+
+
+@pytest.mark.ci
+def test_addresses_that_svipd_rejects_are_refused(make_cluster):
+    c = make_cluster(start=False, probe=False)
+    netns.run(c.hosts["h2"].ns, "ip", "address", "add", "10.77.0.112/24", "dev", "eth0")
+    for address, port, words in (("fe80::12", 6379, "is a link-local address"), ("::ffff:10.77.0.13", 6379, "in IPv6 form"),
+                                 ("0.0.0.0", 6379, "is not a valid host address"), ("10.77.0.112", 6379, "belongs to this host as 10.77.0.12 does"),
+                                 ("10.77.0.12", 0, "at port 0")):
+        sentinel = c.add(FakeSentinel(c.hosts["h1"].ns, {"a": (c.address("h2"), 6379, 1), "b": (address, port, 1)}))
+        netns.eventually(lambda: ":26379" in netns.run(c.hosts["h1"].ns, "ss", "-Hltn"), "it listens")
+        assert_refused(attempt(c), words)
+        sentinel.kill()
+
+
+@pytest.mark.ci
+def test_a_sentinel_that_announces_a_loopback_address_is_refused(make_cluster):
+    c = make_cluster(start=False, probe=False)
+    c.start(svipd=False)
+    c.wait_sentinels()
+    with c.redis("h3", SENTINEL_PORT) as sentinel:
+        sentinel.call("SENTINEL", "CONFIG", "SET", "announce-ip", "127.0.0.1")
+    netns.eventually(lambda: "127.0.0.1:26379: a Sentinel announces this loopback address" in attempt(c).stderr, "it is refused", patience=30)
+
+
+@pytest.mark.ci
+def test_over_tls_any_password_works_and_only_files_that_svipd_reads(make_cluster):
+    c = make_cluster(start=False, probe=False, hosts=2, redis=SERVER.format(port=6379), sentinel=SERVER.format(port=SENTINEL_PORT))
+    secure(c)
+    files = {"--cacert": c.authority.crt, "--cert": c.dir / "svipd.crt", "--key": c.dir / "svipd.key"}
+
+    def options(**changes):
+        return [f"{option}={changes.get(option[2:], file)}" for option, file in files.items()]
+    assert_accepted(c, attempt(c, *options()))
+    openssl("x509", "-in", files["--cert"], "-outform", "DER", "-out", c.dir / "cert.der")
+    openssl("pkey", "-in", files["--key"], "-outform", "DER", "-out", c.dir / "key.der")
+    (c.dir / "marked.crt").write_text("\ufeff" + c.authority.crt.read_text())
+    assert_refused(attempt(c, *options(cert=c.dir / "cert.der")), "--cert is not a certificate in PEM format")
+    assert_refused(attempt(c, *options(key=c.dir / "key.der")), "--key is not a private key in PEM format")
+    assert_refused(attempt(c, *options(cacert=c.dir / "marked.crt")), "begins with a byte-order mark")
+    # openssl s_client has commands with these letters. It sees one only at the beginning of a read, which is a race.
+    passwords = [f"{letter}-password" for letter in "QRKk"]
+    with c.redis("h1", SENTINEL_PORT) as sentinel:
+        sentinel.call("ACL", "SETUSER", "default", *(f">{password}" for password in passwords))
+    for password in passwords * 2:
+        done = attempt_typing(c, password, *options())
+        assert done.returncode == 0, (password, done)
+
+
+@pytest.mark.ci
+def test_a_port_without_tls_is_named_whatever_openssl_prints_first(make_cluster, monkeypatch):
+    c = one_host(make_cluster)
+    newer = c.dir / "bin/openssl"
+    newer.parent.mkdir()
+    # OpenSSL 3.6 and 4.0 begin with this line, and 3.0 does not.
+    newer.write_text(f'#!/bin/sh\n{shutil.which("openssl")} version | grep -q " 3.0" && echo Connecting to 10.77.0.11 >&2\nexec {shutil.which("openssl")} "$@"\n')
+    newer.chmod(0o755)
+    ca = Authority(c.dir, "ca").crt
+    monkeypatch.setenv("PATH", f"{newer.parent}:{os.environ['PATH']}")
+    assert_refused(attempt(c, "--cacert", ca), "tls-port")

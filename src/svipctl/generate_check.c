@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Refuses the files and addresses with which `svipd -t` would reject the generated configuration,
+ * and says what to change. The rules follow those in src/conf, and must not be stricter.
+ */
+#include "generate_in.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <ifaddrs.h>
+#include <pwd.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "util/charset.h"
+#include "util/host_address.h"
+#include "util/text.h"
+
+enum { TLS_FILE_MAX = 1024 * 1024 }; /* CONF_SIZE_MAX */
+
+/* ---- files ---- */
+
+/* Returns the file's size. svipd reads each file at every reload, so a pipe will not do. */
+static size_t
+check_regular_file(const char *file)
+{
+	struct stat st;
+
+	if (stat(file, &st) == -1)
+		generate_fail(file, strerror(errno));
+	if (!S_ISREG(st.st_mode))
+		generate_fail(file,
+		    "is not a regular file, so svipd could not read it later: save its content in a file");
+	return (size_t)st.st_size;
+}
+
+/* Checks that a TLS file is in PEM format. openssl(1) also accepts DER, but svipd does not. */
+static void
+check_pem_file(const char *file, const char *if_not_pem)
+{
+	static const char begin[] = "-----BEGIN ";
+	size_t size = check_regular_file(file);
+	char *text;
+	int fd;
+
+	if (size == 0)
+		generate_fail(file, "is empty");
+	if (size > TLS_FILE_MAX)
+		generate_fail(file, "is larger than 1 MiB, the most that svipd reads");
+	/* Map the file, because reading it would leave a copy of a private key in memory. */
+	fd = open(file, O_RDONLY | O_CLOEXEC);
+	text = fd == -1 ? MAP_FAILED : mmap(NULL, size, PROT_READ, MAP_PRIVATE, fd, 0);
+	if (text == MAP_FAILED)
+		generate_fail(file, strerror(errno));
+	if (charset_mark(text, size) > 0)
+		generate_fail(file,
+		    "begins with a byte-order mark, which svipd rejects: save it without one");
+	if (memmem(text, size, begin, strlen(begin)) == NULL)
+		generate_fail(file, if_not_pem);
+	munmap(text, size);
+	close(fd);
+}
+
+void
+generate_check_files(const struct given *g)
+{
+	if (g->password_file != NULL)
+		check_regular_file(g->password_file);
+	if (g->redis_password_file != NULL)
+		check_regular_file(g->redis_password_file);
+	if (g->ca_file != NULL)
+		check_pem_file(g->ca_file, "--cacert is not a certificate in PEM format");
+	if (g->cert_file != NULL)
+		check_pem_file(g->cert_file, "--cert is not a certificate in PEM format");
+	if (g->key_file != NULL)
+		check_pem_file(g->key_file, "--key is not a private key in PEM format");
+}
+
+static void
+warn_if_exposed(const char *file)
+{
+	const struct passwd *user = getpwnam("svipd") ?: getpwnam("nobody");
+	struct stat st;
+
+	if (file == NULL || user == NULL || stat(file, &st) == -1)
+		return;
+	if (st.st_uid != 0 && st.st_uid != user->pw_uid)
+		generate_complain(file,
+		    "svipd will reject this file, because it belongs to another user: name a copy in svipd.conf (owner svipd, mode 0600)");
+	else if ((st.st_mode & (S_IRWXO | S_IWGRP | S_IXGRP)) != 0 ||
+	         ((st.st_mode & S_IRGRP) != 0 && st.st_gid != 0 && st.st_gid != user->pw_gid))
+		generate_complain(file,
+		    text_of(
+		        "svipd will reject this file while others have access to it: chmod 0600 %s",
+		        text_shell(file)));
+}
+
+void
+generate_warn_of_exposed_files(const struct given *g)
+{
+	warn_if_exposed(g->password_file);
+	warn_if_exposed(g->redis_password_file);
+	warn_if_exposed(g->key_file);
+}
+
+/* ---- addresses ---- */
+
+bool
+generate_is_local(const struct svip_addr *addr)
+{
+	struct ifaddrs *list;
+	struct svip_addr own;
+	bool found = false;
+
+	if (getifaddrs(&list) == -1)
+		return false;
+	for (const struct ifaddrs *a = list; a != NULL && !found; a = a->ifa_next)
+		found = a->ifa_addr != NULL && svip_addr_from(a->ifa_addr, &own) &&
+		        svip_addr_same(&own, addr);
+	freeifaddrs(list);
+	return found;
+}
+
+/* Exits with advice on how Sentinel comes to know every Redis by the `wanted` address. */
+static void
+refuse_node(const struct svip_addr *node, const char *why, const char *wanted)
+{
+	generate_fail(text_addr(node),
+	    text_of(
+	        "Sentinel knows a Redis at this address, which %s: monitor each master at %s, and put that address into replica-announce-ip of every Redis; when the replicas have reconnected, run SENTINEL RESET on one Sentinel after the other",
+	        why, wanted));
+}
+
+void
+generate_check_nodes(const struct svip_addr *node, int n)
+{
+	const struct svip_addr *own = NULL;
+
+	for (const struct svip_addr *a = node; a < node + n; a++) {
+		if (host_address_fault(a) != NULL)
+			refuse_node(a, host_address_fault(a), "its host's ordinary address");
+		if (a->family != node[0].family)
+			refuse_node(a,
+			    text_of(
+			        "is IPv%d while %s is IPv%d, and svipd needs one family for all hosts",
+			        a->family, text_addr(&node[0]), node[0].family),
+			    text_of("its host's IPv%d address", node[0].family));
+		if (!generate_is_local(a))
+			continue;
+		if (own != NULL)
+			refuse_node(a,
+			    text_of(
+			        "belongs to this host as %s does, and svipd needs one address for each host",
+			        text_addr(own)),
+			    "its host's main address");
+		own = a;
+	}
+}
+
+void
+generate_check_sentinels(const struct svip_host *sentinel, int n, int n_nodes)
+{
+	for (int i = 0; i < n && n_nodes > 1; i++) {
+		if (svip_host_loopback(&sentinel[i]))
+			generate_fail(text_host(&sentinel[i]),
+			    "a Sentinel announces this loopback address, which other hosts can't reach: set its announce-ip to its host's network address, and then run SENTINEL RESET on one Sentinel after the other");
+	}
+}
