@@ -73,6 +73,12 @@ struct conf_host {
 struct settings *conf_load(
     const char *file, const struct conf_host *host, struct conf_report *report);
 
+/*
+ * Returns false if the settings, loaded for a host, have the user "nobody" only because the file
+ * names no user and the user "svipd" has not been created yet.
+ */
+bool conf_has_service_user(const struct settings *);
+
 /* ---- host.c: this host as it is now, with its addresses, interfaces, users and files ---- */
 
 /* Calls conf_load() with this host's addresses. For `known`, see struct conf_host. */

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -72,7 +73,8 @@ read_text(struct conf_loader *l, struct conf_file *f)
 	if (n == -EINVAL)
 		return "is not a regular file";
 	if (n < 0)
-		return text_of("can't be read: %s", strerror((int)-n));
+		return conf_access_fault(l, f->name, R_OK)
+		           ?: text_of("can't be read: %s", strerror((int)-n));
 	why = charset_fault(f->name, f->text, (size_t)n);
 	if (why != NULL)
 		return why;
@@ -142,6 +144,17 @@ is_fault(const char *folder, int error)
 }
 
 static void
+report_missing_include(struct conf_loader *l, const struct conf_value *v, const char *path)
+{
+	const char *why = conf_access_fault(l, path, F_OK);
+
+	if (why != NULL)
+		conf_wrong(l, v, why);
+	else
+		conf_fault(l, v->at, "\"%s\": there is no such file", v->text);
+}
+
+static void
 include_pattern(struct conf_loader *l, const struct conf_value *v)
 {
 	char pattern[2 * SET_PATH_MAX + CONF_WORD_MAX + 1];
@@ -152,9 +165,10 @@ include_pattern(struct conf_loader *l, const struct conf_value *v)
 	rc = glob(pattern, 0, is_fault, &found);
 	/* A wildcard may match nothing, but a file that is named literally must exist. */
 	if (rc == GLOB_NOMATCH && strpbrk(v->text, "*?[") == NULL)
-		conf_fault(l, v->at, "\"%s\": there is no such file", v->text);
+		report_missing_include(l, v, pattern);
 	else if (rc != 0 && rc != GLOB_NOMATCH)
-		conf_fault(l, v->at, "\"%s\" can't be searched", v->text);
+		conf_wrong(
+		    l, v, conf_access_fault(l, dirname(pattern), R_OK) ?: "can't be searched");
 	if (rc != 0)
 		return;
 	if (found.gl_pathc > CONF_FILES_MAX)

@@ -16,6 +16,7 @@
  *   conf_keys     the table of keys
  *   conf_hosts    judges for hosts and addresses
  *   conf_value    judges for durations, numbers, keywords and paths
+ *   conf_access   why svipd's own user has no access to a file
  *   conf_report   error messages
  */
 #ifndef CONF_CONF_IN_H
@@ -166,6 +167,15 @@ void conf_wrong(struct conf_loader *, const struct conf_value *, const char *why
  * temporary (text_of()), like the others that this header's functions return.
  */
 const char *conf_place(const struct conf_loader *, struct conf_at from, struct conf_at);
+
+/* ---- permissions (conf_access.c) ---- */
+
+/*
+ * If this process runs as svipd's own user and lacks the permission `mode` (R_OK or F_OK) for the
+ * path, returns an error that completes a sentence about the path and says what to type. Otherwise
+ * returns NULL.
+ */
+const char *conf_access_fault(const struct conf_loader *, const char *path, int mode);
 
 /* ---- files (conf_file.c) ---- */
 

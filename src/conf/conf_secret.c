@@ -93,6 +93,13 @@ conf_users_read(struct conf_loader *l)
 		strcpy(s->ids.asked, asked);
 }
 
+bool
+conf_has_service_user(const struct settings *s)
+{
+	/* ids.asked begins with the value of `user`, and then has a slash. */
+	return s->ids.asked[0] != '/' || strcmp(s->user, "svipd") == 0;
+}
+
 /* ---- secrets ---- */
 
 /*
@@ -111,6 +118,18 @@ user_reads(const struct conf_loader *l, const struct stat *st)
 	return geteuid() != 0 || (st->st_mode & may) != 0;
 }
 
+/* Returns the warning about a file for which user_reads() is false. */
+static const char *
+explain_unreadable(const struct conf_loader *l, const char *file)
+{
+	bool exists = conf_has_service_user(l->set);
+
+	return text_of(
+	    "can't be read by svipd's own user, so a reload will be refused, and systemd can't start svipd: %schown %s %s",
+	    exists ? "" : "create the user svipd, and then run: ", exists ? l->set->user : "svipd",
+	    text_shell(file));
+}
+
 /* Returns why the file's owner or mode is unsafe for a secret, or NULL if they are safe. */
 static const char *
 leaks(struct conf_loader *l, const struct conf_value *v, const struct stat *st)
@@ -124,9 +143,8 @@ leaks(struct conf_loader *l, const struct conf_value *v, const struct stat *st)
 	if (group && st->st_gid != 0 && st->st_gid != l->set->ids.group)
 		return "is readable by a group other than svipd's: chgrp or chmod 0600";
 	if (!user_reads(l, st))
-		conf_say(l, CONF_WARNING, v->at,
-		    "\"%s\" can't be read by svipd's own user, so a reload will be refused: chown it",
-		    v->text);
+		conf_say(
+		    l, CONF_WARNING, v->at, "\"%s\" %s", v->text, explain_unreadable(l, v->text));
 	return NULL;
 }
 
@@ -144,11 +162,12 @@ read_secret(struct conf_loader *l, const struct conf_value *v, char *buf, size_t
 	if (n == -EINVAL)
 		why = "is not a regular file";
 	else if (n == -EFBIG)
-		why = "is too large";
+		why = text_of("is too large: it may have at most %zu bytes", max);
 	else if (n == -ENOENT && strcmp(v->key->name, "key-file") == 0)
 		why = "does not exist: create it with  svipctl keygen  and copy it to every node";
 	else if (n == -EACCES)
-		why = "can't be read by svipd's own user: chown it";
+		why = conf_access_fault(l, v->text, R_OK)
+		          ?: "can't be read by this user: try it as root";
 	else if (n < 0)
 		why = strerror((int)-n);
 	else if ((why = leaks(l, v, &st)) == NULL && n == 0)
@@ -280,18 +299,24 @@ conf_secrets_read_vip(struct conf_loader *l, const struct conf_block *b, struct 
 }
 
 /*
- * Rejects a TLS file on which OpenSSL would block, such as a pipe, and a private key that others
- * may read. An unreadable file is left to OpenSSL, whose error is clear enough.
+ * Rejects a TLS file on which OpenSSL would block, such as a pipe, a private key that others may
+ * read, and a file that svipd's own user may not read. A missing file is left to OpenSSL, whose
+ * error is clear enough.
  */
 static void
 check_file(struct conf_loader *l, const struct conf_value *v, bool secret)
 {
-	const char *why = NULL;
+	const char *why;
 	struct stat st;
 	char begin[4];
 	long n;
 
-	if (v == NULL || l->host == NULL || stat(v->text, &st) == -1)
+	if (v == NULL || l->host == NULL)
+		return;
+	why = conf_access_fault(l, v->text, R_OK);
+	if (why != NULL)
+		conf_wrong(l, v, why);
+	if (why != NULL || stat(v->text, &st) == -1)
 		return;
 	n = conf_slurp(v->text, begin, sizeof(begin) - 1, NULL);
 	n = n == -EFBIG ? (long)sizeof(begin) - 1 : n;
@@ -344,8 +369,8 @@ check_readers(struct conf_loader *l)
 
 	for (int i = 0; i < l->n_files && l->host != NULL; i++) {
 		if (stat(l->file[i].name, &st) == 0 && !user_reads(l, &st))
-			conf_say(l, CONF_WARNING, (struct conf_at){ NULL, i, 0 },
-			    "can't be read by svipd's own user: a reload will be refused, and a restart by systemd will lose the addresses: chown or chmod it");
+			conf_say(l, CONF_WARNING, (struct conf_at){ NULL, i, 0 }, "%s",
+			    explain_unreadable(l, l->file[i].name));
 	}
 }
 

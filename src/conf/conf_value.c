@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "conf_in.h"
 #include "os/script_run.h"
@@ -249,6 +250,9 @@ conf_directory(struct conf_loader *l, const struct conf_value *v, void *to)
 
 	if (why != NULL || l->host == NULL)
 		return why;
+	why = conf_access_fault(l, v->text, F_OK);
+	if (why != NULL)
+		return why;
 	if (stat(v->text, &st) != 0)
 		return text_of(
 		    "can't be used: %s; create it for svipd's user: install -d -o svipd -m 700 %s",
@@ -267,7 +271,7 @@ conf_script(struct conf_loader *l, const struct conf_value *v, void *to)
 	 * warning, because svipd 0.1.0 accepted such files.
 	 */
 	if (l->host == NULL || (why != NULL && script_run_fault(v->text, l->set->ids.user) != NULL))
-		return why;
+		return conf_access_fault(l, v->text, F_OK) ?: why;
 	strcpy(to, v->text);
 	why = why != NULL ? text_of("%s, so it isn't run", why)
 	                  : script_run_doubt(v->text, l->set->script_user);

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "conf/conf.h"
+#include "config_test.h"
 #include "daemon.h"
 #include "failed_starts.h"
 #include "net/heartbeat_socket.h"
@@ -44,8 +45,6 @@ enum {
 	/* How often the heartbeat port is tried, in case a killed process still has it. */
 	FREE_LOOKS = 25,
 };
-
-#define NOT_HERE "none of `nodes` is an address of this host yet"
 
 static void
 usage(FILE *out)
@@ -397,27 +396,6 @@ run(struct daemon_options *o, struct settings *set)
 	return 0;
 }
 
-/*
- * Implements svipd -t. Prints each error in the configuration to stderr, as "FILE:LINE: key:
- * message", and then warnings and a summary to stdout. Returns the exit status.
- */
-static int
-test(const char *file)
-{
-	static struct conf_report report;
-	struct settings *set = host_load(file, NULL, &report);
-
-	conf_report_print(&report, stderr, stdout);
-	if (set == NULL)
-		return 1;
-	if (set->self < 0)
-		printf("%s: warning: " NOT_HERE ": svipd would wait for it; %s\n", file,
-		    host_advice(set));
-	conf_summary(set, stdout);
-	settings_free(set);
-	return 0;
-}
-
 /* Until a server has answered, advice has the names of the one whose client is installed. */
 static void
 guess_server(void)
@@ -440,7 +418,7 @@ main(int argc, char **argv)
 	make_absolute(&o->socket);
 	make_absolute(&o->pidfile);
 	if (o->test)
-		return printed(test(o->file));
+		return printed(config_test(o->file, DEFAULT_FILE));
 	guess_server();
 	umask(S_IWGRP | S_IWOTH);
 	signal(SIGPIPE, SIG_IGN);

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#ifndef SVIPD_CONFIG_TEST_H
+#define SVIPD_CONFIG_TEST_H
+
+#define NOT_HERE "none of `nodes` is an address of this host yet"
+
+/*
+ * Implements svipd -t. Prints each error in the configuration to stderr, as "FILE:LINE: key:
+ * message", and then warnings and a summary to stdout. Returns the exit status. `service_file` is
+ * the file with which the service starts. The process may have given up root afterwards.
+ */
+int config_test(const char *file, const char *service_file);
+
+#endif
