@@ -15,11 +15,14 @@ dist_doc_DATA += \
 	%D%/NETWORKS.md \
 	%D%/OPERATE.md \
 	%D%/PROTOCOL.md \
+	%D%/RARE.md \
 	%D%/RESULTS.md \
 	%D%/RUNBOOK.md \
 	%D%/SAFETY.md \
 	%D%/SCRIPTING.md \
 	%D%/SECURITY.md \
+	%D%/TOUR.md \
+	%D%/UPGRADE.md \
 	%D%/alerts.yml \
 	%D%/grafana.json \
 	%D%/svip.lua

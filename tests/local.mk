@@ -59,7 +59,7 @@ check-local: check-TESTS
 
 # The core among simulated Sentinels, networks, clocks and kernels.
 dist_check_SCRIPTS += %D%/sim/check.sh
-EXTRA_DIST += %D%/RULES.md
+EXTRA_DIST += %D%/PLATFORMS.md %D%/RULES.md
 EXTRA_DIST += %D%/scenario/mutants %D%/scenario/mutants.sh %D%/sim/mutants %D%/sim/mutants.sh
 check_PROGRAMS += %D%/sim/sim
 %C%_sim_sim_SOURCES = \

@@ -246,8 +246,9 @@ def headline(records):
         text += f"| {HEADLINES.get(scene, SCENES[scene][1])} | {' | '.join(cells)} |\n"
     short = [scene_runs(records, scene="power", who=who, timing=timing) for timing in ("5s", "3s") for who in ("svipd", "haproxy")]
     if all(short):
-        text += ("\nWith a short `down-after-milliseconds`, svipd has little or no lead after a power loss. At 5000, the outage is {} with svipd and {} with HAProxy.\n"
-                 "At 3000, it is {} and {}.\n").format(*(median_outage(runs) + " s" for runs in short))
+        text += ("\nWith a short `down-after-milliseconds`, svipd has little or no lead after a power loss. "
+                 "With a timeout of 5000 ms, clients wait for {} with svipd, and for {} with HAProxy.\n"
+                 "With 3000 ms, they wait for {} with svipd, and for {} with HAProxy.\n").format(*(median_outage(runs) + " s" for runs in short))
     return text
 
 

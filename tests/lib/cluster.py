@@ -44,7 +44,7 @@ AUTOMATIC_RELEASES = RELEASES[RELEASES.index("0.3.0"):]  # those that have the k
 
 # Redis and Sentinel run with their defaults, because a kinder setting can hide a fault. These are the exceptions. The scenario tests,
 # where waiting is free, have none. Besides, the servers accept connections from other hosts, the Sentinels know each other and the
-# replicas from their start, and hurried() makes them poll faster. What any of this hides from the tests belongs in doc/LIMITS.md.
+# replicas from their start, and hurried() makes them poll faster. What any of this hides from the tests belongs in doc/RARE.md.
 DOWN_AFTER = 5000  # not 30 s, which every test of a failover by Sentinel would wait
 FAILOVER_TIMEOUT = 4000  # not 3 minutes: after a split vote, which happens by chance, the Sentinels wait for twice as long
 REDIS_LINES = "repl-diskless-sync-delay 0\n"  # not 5 s, which every cluster's start would wait

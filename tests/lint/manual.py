@@ -15,8 +15,8 @@ from pathlib import Path
 from typing import Iterator
 
 TOP = Path(__file__).resolve().parents[2]
-MARKDOWN = [TOP / "README.md", TOP / "NEWS.md", TOP / "HACKING.md", TOP / "tests/RULES.md", TOP / "tests/bench/MEASUREMENTS.md",
-            *sorted(TOP.glob("doc/*.md"))]
+MARKDOWN = [TOP / "README.md", TOP / "NEWS.md", TOP / "HACKING.md", TOP / "tests/RULES.md", TOP / "tests/PLATFORMS.md",
+            TOP / "tests/bench/MEASUREMENTS.md", *sorted(TOP.glob("doc/*.md"))]
 # All pages, by the names with which a text refers to them.
 PAGES = {page.name: page for page in MARKDOWN} | {f"{page.stem}({page.suffix[1:]})": page for page in TOP.glob("doc/*.[58]")}
 

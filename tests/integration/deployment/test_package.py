@@ -5,6 +5,7 @@ import os
 import pty
 import re
 import select
+import shlex
 import shutil
 import subprocess
 import time
@@ -24,7 +25,7 @@ def here(text):
 
 
 def at_a_terminal(host, line, prompt, answer):
-    """Runs a command, and types a line once the prompt is there."""
+    """Runs a command in bash, and types a password once the prompt is there. The terminal must not show it."""
     ours, its = pty.openpty()
     shown = b""
 
@@ -32,11 +33,13 @@ def at_a_terminal(host, line, prompt, answer):
         nonlocal shown
         shown += os.read(ours, 4096) if select.select([ours], [], [], 0)[0] else b""
         return prompt.encode() in shown
-    with subprocess.Popen(host.shell(line), stdin=its, stdout=its, stderr=its, start_new_session=True) as process:
+    with subprocess.Popen(host.shell(f"bash -ec {shlex.quote(line)}"), stdin=its, stdout=its, stderr=its, start_new_session=True) as process:
         try:
             eventually(prompted, lambda: f"{line} prompts: {shown}")
             os.write(ours, answer.encode() + b"\n")
             assert process.wait(30) == 0, line
+            prompted()
+            assert answer.encode() not in shown, shown
         finally:
             process.kill()
             os.close(ours)
@@ -53,11 +56,10 @@ def follow_the_readme(c, hosts, package):
         host.sh(install)
         host.sh("cd /usr/share/doc/svipd; ls alerts.yml grafana.json svip.lua RUNBOOK.md /etc/needrestart/conf.d/svipd.conf")
     for line in generate.strip().splitlines():
-        if "config generate" in line:
+        if "config generate" in line or "sentinel.password" in line:
             at_a_terminal(first, line, "Password of Sentinel", SENTINEL_PASSWORD)
         elif "redis.password" in line:
-            at_a_terminal(first, line, "", REDIS_PASSWORD)
-            at_a_terminal(first, line.replace("redis.password", "sentinel.password"), "", SENTINEL_PASSWORD)
+            at_a_terminal(first, line, "Password of Redis", REDIS_PASSWORD)
         else:
             first.sh(line)
     write(first.path("/usr/local/bin/ssh"), SSH, mode=0o755)

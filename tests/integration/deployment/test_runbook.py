@@ -26,6 +26,7 @@ def test_every_command_of_the_runbook_is_typed_here():
 def test_svipd_is_dead_on_the_masters_host(make_cluster, product):
     c, h1, h2, h3 = begin(make_cluster, product, auto_failover="off")
     h2.type("svipctl members", r"11 10.77.0.50 master - up \S+ -( \S+ - replica 0 s up \S+ yes){2}")
+    h2.type("svipctl health", "^OK")
     h1.sh("systemctl stop svipd")
     h2.reports("the master still runs there")
     h1.type("systemctl status svipd", "inactive", status=3)
@@ -243,10 +244,10 @@ def test_the_alerts_about_one_node(make_cluster, product):
     h2.sh("openssl s_client -connect 127.0.0.1:6380 2>/dev/null | openssl x509 -checkend 1209600")
 
 
-def copy_svipds_files(source, target):
+def copy_files(source, target, command):
     """In place of ssh, a script checks that the host can be reached, and the test delivers the command and its input."""
     source.stands_in("ssh", 'ping -qc 1 $1; shift; echo "$* <input" >command; cat >input\n')
-    source.repeats("Add a host", own={"10.0.0.14": source.c.address(target.name)})
+    command()
     shutil.copy(source.path("/root/input"), target.path("/root/input"))
     target.sh(source.path("/root/command").read_text())
 
@@ -283,7 +284,7 @@ def test_two_hosts_are_lost_and_come_back(make_cluster, product, how):
         h2.type("ip route del blackhole 10.0.0.11", own={"10.0.0.11": c.address(host.name)})
         eventually(lambda: "connected" in host.type("$R-cli ROLE"), "it has copied the survivor", patience=90, every=2)
         if how == "new machines":
-            copy_svipds_files(h2, host)
+            copy_files(h2, host, lambda: h2.repeats("Add a host", own={"10.0.0.14": c.address(host.name)}))
         assert served(c, *keys) == "h2"
     h2.type("ip addr del 10.0.0.50/32 dev eth0")
     for host in h2, h1, h3:
@@ -395,6 +396,34 @@ def test_replicas_that_have_rejected_commands_copy_the_data_again(make_cluster, 
     eventually(lambda: c.svipctl("h1", "health").returncode == 0, lambda: causes(c, "h1"), patience=40, every=1)
     assert c.epoch() == 0
     whole_again(c, (h1, h2, h3), ["rejected"])
+
+
+@on_hosts
+def test_a_host_is_replaced_from_top_to_bottom(make_cluster, product):
+    c, h1, h2, h3 = begin(make_cluster, product, redis=SAFE)
+    keys = fill(c, "h1", "before")
+    h3.type("svipctl handover --all")
+    h3.switch_off()
+    for directory in f"var/lib/{product}", f"etc/{product}", "etc/svipd":
+        shutil.rmtree(h3.root / directory)
+    (h3.root / "etc/svipd").mkdir()
+    for path, text in ((f"etc/{product}/{product}.conf", f"bind 127.0.0.1\ndir /var/lib/{product}\n"), (f"var/lib/{product}/.keep", ""),
+                       (f"etc/{product}/sentinel.conf", f"bind 127.0.0.1\ndir /var/lib/{product}\nsentinel monitor mymaster 127.0.0.1 6379 2\n")):
+        write(h3.root / path, text, *h3.owner)  # as the packages leave them
+    h3.switch_on()
+
+    h3.repeats("Replace a host")
+    h1.follows("Replace a host", 1, says="not a connected replica", status=1)
+    copy_files(h2, h3, lambda: h2.repeats("Replace a host", 1))
+    h3.repeats("Replace a host", 2)
+    copy_files(h2, h3, lambda: h2.repeats("Replace a host", 3))
+    h3.repeats("Replace a host", 4)
+    for host in h1, h2:
+        host.follows("Replace a host", 5, own=ASKPASS)
+    h3.follows("Replace a host", 6, says=r"10.77.0.13 - replica 0 s up \S+ yes")
+    assert [(view["replicas"], view["sentinels"]) for view in c.views().values()] == [(2, 3)] * 3
+    assert (served(c, *keys), c.epoch()) == ("h1", 0)
+    whole_again(c, (h1, h2, h3), keys)
 
 
 @on_hosts

@@ -13,7 +13,8 @@ import pytest
 from automatic import break_replication
 from cluster import REPO
 from netns import eventually
-from web import LISTEN, PORT
+from servers import recipes
+from web import LISTEN
 
 PANELS = {p["title"]: [t["expr"] for t in p["targets"]] for p in json.loads((REPO / "doc/grafana.json").read_text())["panels"]}
 SERVED, READY, BEHIND, WRONG, COST = list(PANELS.values())[:5]
@@ -21,10 +22,12 @@ PROGRAM = shutil.which("prometheus") or str(REPO / "build/tools/prometheus")
 
 
 class Prometheus:
-    def __init__(self, c):
+    def __init__(self, c, every="1s"):
+        """Runs with the configuration of the manual."""
         self.ns, self.answered = c.hosts["client"].ns, set()
-        job = {"job_name": "svipd", "scrape_interval": "1s", "static_configs": [{"targets": [f"{c.address(n)}:{PORT}" for n in c.nodes]}]}
-        (c.dir / "prometheus.yml").write_text(json.dumps({"scrape_configs": [job]}))
+        printed, = recipes("OPERATE.md", "Monitoring", "yaml")
+        (c.dir / "prometheus.yml").write_text(printed.replace("10.0.0.", "10.77.0.").replace("scrape_interval: 5s", f"scrape_interval: {every}"))
+        shutil.copy(REPO / "doc/alerts.yml", c.dir)
         self.proc = netns.spawn(self.ns, [PROGRAM, f"--config.file={c.dir}/prometheus.yml", f"--storage.tsdb.path={c.dir}/tsdb",
                                           "--web.listen-address=127.0.0.1:9090"], c.dir / "prometheus.log")
         eventually(lambda: "Server is ready" in (c.dir / "prometheus.log").read_text(), "Prometheus runs", patience=60)
@@ -42,9 +45,9 @@ class Prometheus:
         assert answer["status"] == "success", (query, answer)
         return sorted(float(series["value"][1]) for series in answer["data"]["result"])
 
-    def shows(self, expr, right):
+    def shows(self, expr, right, patience=60):
         """Waits for the right values of one query, and then runs all queries."""
-        eventually(lambda: right(self.values(expr)), lambda: f"{expr}: {self.values(expr)}", patience=60, every=0.5)
+        eventually(lambda: right(self.values(expr)), lambda: f"{expr}: {self.values(expr)}", patience=patience, every=0.5)
         self.answered |= {each for panel in PANELS.values() for each in panel if self.values(each)}
 
 
@@ -53,7 +56,22 @@ def both_in_sync(lags):
     return len(lags) == 2 and 0 <= min(lags) and max(lags) < 1.5
 
 
-@pytest.mark.skipif(not os.access(PROGRAM, os.X_OK), reason="needs prometheus")
+needs_prometheus = pytest.mark.skipif(not os.access(PROGRAM, os.X_OK), reason="needs prometheus")
+
+
+@pytest.mark.ci
+@needs_prometheus
+def test_monitoring_works_as_the_manual_prints_it(make_cluster):
+    line, = recipes("OPERATE.md", "Monitoring", "ini")
+    c = make_cluster(settings=dict([line.strip().split(" = ")]))
+    p = c.add(Prometheus(c, every="5s"))
+    p.shows('up{job="svipd"}', lambda v: v == [1, 1, 1])
+    p.shows(SERVED[0], lambda v: v == [1])
+    assert c.svipctl("h2", "maintenance", "on").returncode == 0
+    p.shows('ALERTS{alertname="SvipdMaintenance"}', lambda v: v == [1], patience=90)  # The rules are evaluated once a minute.
+
+
+@needs_prometheus
 def test_the_dashboard_follows_a_failover_that_loses_writes(make_cluster):
     c = make_cluster(settings={**LISTEN, "max-data-loss": '"6s"'})
     p = c.add(Prometheus(c))

@@ -4,7 +4,7 @@
 #   svipd_package   a .deb or .rpm file on the control node
 #   svipd_cluster   a name for the cluster
 #   svipd_key       the line that "svipctl keygen" or "openssl rand -hex 32" prints
-#   svipd_vips      for each master's name, the keys of its vip block
+#   svipd_vips      for each master's name, the settings of its vip block
 
 # All hosts of the cluster, also in a run with --limit.
 svipd_hosts: "{{ groups['redis'] }}"
@@ -18,7 +18,7 @@ svipd_redis_user: ""
 svipd_sentinel_password: ""
 svipd_sentinel_user: ""
 
-# Further keys of svipd.conf(5), for example { lease: 1s, tls: { ca-file: /etc/redis/ca.crt } }.
+# Further settings of svipd.conf(5), for example { lease: 1s, tls: { ca-file: /etc/redis/ca.crt } }.
 # auto-failover is on unless it is set here. { observe: true } begins a dry run, which cutover.yml ends.
 svipd_settings: {}
 
