@@ -133,45 +133,79 @@ peers_at(const struct protect *g, const struct core *c, const struct protect_fac
 	return at;
 }
 
-/* ---- reasons ---- */
-
-/*
- * Returns true if this node hears neither a majority of the Sentinels nor all its peers. After a
- * partition ends, the result stays true for up to NEWS_MS, because the first Sentinels to answer
- * may not know of a failover: only its leader and the requesting node do.
- */
-static bool
-is_alone(struct protect *g, const struct master_view *m, const struct protect_facts *f)
+/* Records when this node was last in contact with the others, and when that contact returned. */
+static void
+track_contact(struct protect *g, const struct master_view *m, const struct protect_facts *f)
 {
-	svip_ms recent = m->now - TIMING_ALONE_MS;
-	svip_ms named = named_at(g, m), peers;
-
 	/*
 	 * Do not advance g->answered once this node has been cut off: a peer may have requested a
 	 * failover by then.
 	 */
 	if (g->reason != PROTECT_ALONE)
 		g->answered = max_ms(g->answered, answered_at(g, m, f));
-	peers = peers_at(g, m->core, f, m->now);
-	g->in_touch = max_ms(g->in_touch, max_ms(named, peers));
-	if (g->in_touch < recent) {
+	g->in_touch = max_ms(g->in_touch, max_ms(named_at(g, m), peers_at(g, m->core, f, m->now)));
+	if (g->in_touch < m->now - TIMING_ALONE_MS)
 		g->back = 0;
-		return true;
-	}
-	if (g->reason != PROTECT_ALONE)
-		return false;
-	if (g->back == 0)
+	else if (g->reason == PROTECT_ALONE && g->back == 0)
 		g->back = m->now;
-	return m->now - g->back < NEWS_MS &&
-	       (named < recent || (peers < recent && !tracker_is_calm(m, recent)));
 }
 
-/*
- * Tracks which master the majority reports. Returns true if that is another Redis at a later epoch,
- * and no Sentinel may be about to report the local one again.
- */
+/* ---- reasons ---- */
+
+/* What the Sentinels and the peers show of a failover that concerns the local Redis. */
+struct replacement {
+	bool pending; /* a failover that svipd has requested may still replace the master */
+	/*
+	 * A majority reports another Redis at a later epoch, and no Sentinel may be about to report
+	 * the local one again.
+	 */
+	bool replaced;
+	bool selected; /* a leader has chosen the local Redis for promotion */
+};
+
+/* Returns true if this node is cut off, or has been until a moment ago. */
 static bool
-is_replaced(struct protect *g, const struct master_view *m, const struct protect_facts *f)
+is_alone(const struct protect *g, const struct master_view *m, const struct protect_facts *f)
+{
+	svip_ms recent = m->now - TIMING_ALONE_MS;
+
+	/* 1. It hears neither a majority of the Sentinels nor all its peers. */
+	if (g->in_touch < recent)
+		return true;
+
+	/* 2. No partition has ended within NEWS_MS. */
+	if (g->reason != PROTECT_ALONE || m->now - g->back >= NEWS_MS)
+		return false;
+
+	/*
+	 * 3. The first Sentinels to answer after a partition may not know of a failover: only its
+	 * leader and the requesting node do. So wait for a majority, and then either for all peers
+	 * or for all Sentinels.
+	 */
+	if (named_at(g, m) < recent)
+		return true;
+	return peers_at(g, m->core, f, m->now) < recent && !tracker_is_calm(m, recent);
+}
+
+/* Returns true if the local master is being replaced, or has been. */
+static bool
+is_moving(const struct protect *g, const struct master_view *m, const struct protect_facts *f,
+    const struct replacement *r)
+{
+	if (!g->named)
+		return false;
+	/*
+	 * Do not pause a Redis that is about to be promoted: Sentinel's commands would wait behind
+	 * its paused PUBLISH.
+	 */
+	if (r->selected)
+		return false;
+	return r->replaced || tracker_replaces_me(f->tracker, m, g->epoch);
+}
+
+/* Records at which epoch a majority has named the local Redis, and whether it names another now. */
+static void
+track_master(struct protect *g, const struct master_view *m, const struct protect_facts *f)
 {
 	if (f->replica) {
 		g->named = false;
@@ -188,7 +222,6 @@ is_replaced(struct protect *g, const struct master_view *m, const struct protect
 		g->in_touch = m->now;
 	}
 	g->overtaken = m->majority && !m->me && m->epoch > g->epoch && !g->was_replica;
-	return g->overtaken && !tracker_in_sentinel(m);
 }
 
 /* ---- the pause ---- */
@@ -226,52 +259,116 @@ limit(const struct protect *g)
 }
 
 /*
- * Starts, renews or ends the pause, and returns actions. The total length of consecutive pauses is
- * limited, except for a replaced master, which no majority watches any more. `vip_until` is when
- * the VIP is gone from this host at the latest.
+ * A failover can hang for minutes. It counts as hung from shortly before its time limit for pausing
+ * writes, so that a pause for another reason can follow without a gap.
  */
-static unsigned
-renew_or_end_pause(struct protect *g, bool replaced, bool pending, svip_ms vip_until, svip_ms now)
+static bool
+is_hung(const struct protect *g, const struct replacement *r, svip_ms now)
 {
-	svip_ms end = limit(g);
-	bool paused = g->until != 0, brief = g->reason == PROTECT_ALONE;
-	svip_ms length = brief ? PROTECT_SHORT_MS : PROTECT_PAUSE_MS;
+	if (r->replaced || r->pending)
+		return false;
+	return g->hung || (g->reason == PROTECT_MOVING && now >= limit(g) - HUNG_EARLY_MS);
+}
 
-	if (!paused)
-		g->began = now;
+/* Returns the reason that takes precedence. A failover goes first, or last once it is hung. */
+static enum protect_reason
+choose_reason(const struct protect *g, const struct master_view *m, const struct protect_facts *f,
+    bool moving)
+{
+	if (moving && !g->hung)
+		return PROTECT_MOVING;
+	if (g->named && !f->hold && is_alone(g, m, f))
+		return PROTECT_ALONE;
+	if (f->suspect)
+		return PROTECT_SUSPECT;
+	return moving ? PROTECT_MOVING : PROTECT_NONE;
+}
+
+/*
+ * Returns when a pause that has a time limit must end. The total length of consecutive pauses is
+ * limited too, except for a replaced master, which no majority watches any more.
+ */
+static svip_ms
+find_pause_end(const struct protect *g, const struct master_view *m)
+{
+	svip_ms end = limit(g), vip_until = 0; /* when the VIP is gone from here at the latest */
+
 	if (!g->overtaken)
 		end = min_ms(end, g->began + longest_ms(g));
+	if (g->reason != PROTECT_ALONE)
+		return end;
 	/* With a long lease, a master that is cut off has the VIP long after it was replaced. */
-	if (g->reason == PROTECT_ALONE)
-		end = max_ms(end, vip_until);
-	if (pending && g->reason == PROTECT_MOVING) {
+	if (core_holds(m->core, m->in))
+		vip_until = m->in->lease_end + m->core->conf.terms.guard.own_ms;
+	return max_ms(end, vip_until);
+}
+
+/* Ends the pause, if there is one, and returns actions. A short pause is left to expire. */
+static unsigned
+end_pause(struct protect *g, svip_ms now)
+{
+	bool paused = g->until != 0;
+	bool unpause = paused && now <= g->long_until;
+
+	if (paused && now >= g->began + longest_ms(g))
+		g->rest = now + REST_MS;
+	g->sent = g->until = g->long_until = 0;
+	return unpause ? PROTECT_RESUME : 0;
+}
+
+/* Returns true if CLIENT PAUSE must be sent now, for a pause that may last until `end`. */
+static bool
+is_pause_due(const struct protect *g, svip_ms end, svip_ms now)
+{
+	bool is_short = g->until - g->sent <= PROTECT_SHORT_MS;
+
+	/* 1. No pause is known to be in force. */
+	if (g->sent == 0 || now >= g->until)
+		return true;
+
+	/* 2. The pause would soon expire too early: it was shortened to a limit that has moved. */
+	if (g->until < end && g->until - now <= PROTECT_SHORT_MS - PROTECT_SHORT_RENEW_MS)
+		return true;
+
+	/* 3. Otherwise it is renewed at regular intervals. */
+	return now - g->sent >= (is_short ? PROTECT_SHORT_RENEW_MS : PROTECT_RENEW_MS);
+}
+
+/* Starts, renews or ends the pause, and returns actions. */
+static unsigned
+renew_or_end_pause(struct protect *g, const struct master_view *m, const struct replacement *r)
+{
+	bool is_short = g->reason == PROTECT_ALONE;
+	svip_ms now = m->now, end;
+
+	if (g->until == 0)
+		g->began = now;
+
+	/* 1. While a requested failover is pending, the pause has neither a limit nor a break. */
+	if (r->pending && g->reason == PROTECT_MOVING) {
 		end = SVIP_NEVER;
 		g->rest = 0;
+	} else {
+		end = find_pause_end(g, m);
 	}
-	if (g->reason == PROTECT_NONE || now >= end || now < g->rest) {
-		bool unpause = paused && now <= g->long_until;
 
-		if (paused && now >= g->began + longest_ms(g))
-			g->rest = now + REST_MS;
-		g->sent = g->until = g->long_until = 0;
-		return unpause ? PROTECT_RESUME : 0;
-	}
-	/*
-	 * Send nothing until the renewal is due. Renew early if the running pause was shortened to
-	 * a limit that has since moved, so that it does not expire first.
-	 */
-	if (g->sent != 0 && now < g->until &&
-	    (g->until >= end || g->until - now > PROTECT_SHORT_MS - PROTECT_SHORT_RENEW_MS) &&
-	    now - g->sent < (g->until - g->sent <= PROTECT_SHORT_MS ? PROTECT_SHORT_RENEW_MS
-	                                                            : PROTECT_RENEW_MS))
+	/* 2. Writes are served without a reason, after the limit, and during a break. */
+	if (g->reason == PROTECT_NONE || now >= end || now < g->rest)
+		return end_pause(g, now);
+
+	/* 3. Send nothing until the renewal is due. */
+	if (!is_pause_due(g, end, now))
 		return 0;
-	g->sent = now;
+
 	/*
-	 * Do not shorten a replaced master's pause to the limit. It must not expire before svipd
-	 * has acted on PROTECT_RESUME.
+	 * 4. Pause. Do not shorten a replaced master's pause to the limit: it must not expire
+	 * before svipd has acted on PROTECT_RESUME.
 	 */
-	g->until = replaced ? now + length : min_ms(now + length, end);
-	if (!brief)
+	g->sent = now;
+	g->until = now + (is_short ? PROTECT_SHORT_MS : PROTECT_PAUSE_MS);
+	if (!r->replaced)
+		g->until = min_ms(g->until, end);
+	if (!is_short)
 		g->long_until = g->until;
 	return PROTECT_PAUSE;
 }
@@ -279,44 +376,46 @@ renew_or_end_pause(struct protect *g, bool replaced, bool pending, svip_ms vip_u
 unsigned
 protect_next(struct protect *g, const struct master_view *m, const struct protect_facts *f)
 {
-	svip_ms vip_until =
-	    core_holds(m->core, m->in) ? m->in->lease_end + m->core->conf.terms.guard.own_ms : 0;
-	bool pending = tracker_is_pending(f->tracker, m->now);
-	bool selected = tracker_selects_me(f->tracker, m->now);
-	bool replaced = is_replaced(g, m, f);
-	bool alone = g->named && is_alone(g, m, f) && !f->hold;
-	/*
-	 * Do not pause a Redis that is about to be promoted: Sentinel's commands would wait behind
-	 * its paused PUBLISH.
-	 */
-	bool moving =
-	    g->named && !selected && (replaced || tracker_replaces_me(f->tracker, m, g->epoch));
-	enum protect_reason reason = alone        ? PROTECT_ALONE
-	                             : f->suspect ? PROTECT_SUSPECT
-	                                          : PROTECT_NONE;
+	struct replacement r;
+	enum protect_reason reason;
+	bool moving, is_starting;
+	unsigned actions;
+
+	/* 1. Record whom the Sentinels name, and who is heard. */
+	track_master(g, m, f);
+	if (g->named)
+		track_contact(g, m, f);
+	r = (struct replacement){ .pending = tracker_is_pending(f->tracker, m->now),
+		.replaced = g->overtaken && !tracker_in_sentinel(m),
+		.selected = tracker_selects_me(f->tracker, m->now) };
+
+	/* 2. Find the reason to pause writes, if there is one. */
+	moving = is_moving(g, m, f, &r);
+	g->hung = moving && is_hung(g, &r, m->now);
+	reason = choose_reason(g, m, f, moving);
 
 	/*
-	 * A failover can hang for minutes. Mark it as hung shortly before its time limit for
-	 * pausing writes, so that a pause for another reason can follow without a gap.
-	 */
-	g->hung = moving && !replaced && !pending &&
-	          (g->hung || (g->reason == PROTECT_MOVING && m->now >= limit(g) - HUNG_EARLY_MS));
-	if (moving && (!g->hung || reason == PROTECT_NONE))
-		reason = PROTECT_MOVING;
-	note_down_after(g, m);
-	/*
-	 * Restart the pause's time limit for a new reason or a pending failover request. Also
+	 * 3. Restart the pause's time limit for a new reason or a pending failover request. Also
 	 * restart it for a Redis that is only just starting, because no Sentinel's ping is waiting
 	 * there yet.
 	 */
-	if (reason != g->reason || pending || (f->starting && (replaced || !f->connected)))
+	note_down_after(g, m);
+	is_starting = f->starting && (r.replaced || !f->connected);
+	if (reason != g->reason || r.pending || is_starting)
 		g->since = m->now;
 	g->reason = reason;
-	if (f->connected)
-		return renew_or_end_pause(g, replaced, pending, vip_until, m->now) |
-		       (replaced && !selected ? PROTECT_DEMOTE : 0);
-	g->sent = 0; /* Redis may have restarted, so send the pause again */
-	if (f->starting)
-		g->until = 0;
-	return 0;
+
+	/* 4. Without a connection, Redis may restart unseen, so send the pause again afterwards. */
+	if (!f->connected) {
+		g->sent = 0;
+		if (f->starting)
+			g->until = 0;
+		return 0;
+	}
+
+	/* 5. Pause or resume writes, and demote a master that has been replaced. */
+	actions = renew_or_end_pause(g, m, &r);
+	if (r.replaced && !r.selected)
+		actions |= PROTECT_DEMOTE;
+	return actions;
 }
