@@ -48,19 +48,50 @@ is_sampled(const struct timeline *log, const struct master_view *m)
 	return m->majority && timeline_needed(log, m->epoch, m->alive).replid != 0;
 }
 
+/* Returns true if this INFO shows that a Redis without a link may have replaced its data. */
+static bool
+shows_reload(const struct max_loss_trace *t, uint64_t master_keys, const struct dataset *d)
+{
+	/* 1. It is loading, or has started without an offset. */
+	if (d->loading || d->at.offset == 0)
+		return true;
+
+	/* 2. It has lost keys, although it has received nothing from its master. */
+	if (t->seen && d->keys < t->keys && d->at.offset == t->offset)
+		return true;
+
+	/* 3. It can be compared with its master for the first time, so its past is unknown. */
+	return !t->compared && master_keys != UINT64_MAX;
+}
+
+/* Records whether the Redis may have replaced its data since its link was last up. */
+static void
+trace_reload(struct max_loss_trace *t, uint64_t master_keys, const struct dataset *d)
+{
+	if (d->linked)
+		t->reloaded = false;
+	else if (shows_reload(t, master_keys, d))
+		t->reloaded = true;
+	t->compared |= d->linked || master_keys != UINT64_MAX;
+}
+
 /*
  * Returns true if a replica is empty although its master is not. The queue of a lagging replica may
  * be empty by right, so there must be a sign that it has dropped its data.
  */
 static bool
-is_emptied(struct max_loss_trace *t, uint64_t master_keys, const struct dataset *d)
+is_emptied(const struct max_loss_trace *t, uint64_t master_keys, const struct dataset *d)
 {
-	bool dropped = (t->seen && d->keys < t->keys && d->at.offset == t->offset) ||
-	               (!t->compared && master_keys != UINT64_MAX);
-
-	t->compared |= d->linked || master_keys != UINT64_MAX;
-	t->reloaded = !d->linked && (t->reloaded || d->loading || dropped || d->at.offset == 0);
 	return !d->loading && !d->master && dataset_emptied(d, master_keys, !t->reloaded);
+}
+
+/* Returns true if a replica has fallen back to an earlier offset by loading a snapshot. */
+static bool
+has_old_snapshot(const struct max_loss_trace *t, const struct dataset *d)
+{
+	if (d->linked || d->master || d->aof)
+		return false;
+	return d->at.offset > 0 && d->at.offset < t->offset;
 }
 
 /*
@@ -71,12 +102,9 @@ is_emptied(struct max_loss_trace *t, uint64_t master_keys, const struct dataset 
 static void
 trace_unknown(struct max_loss_trace *t, bool sampled, const struct dataset *d, svip_ms now)
 {
-	uint64_t offset = d->at.offset;
-	bool old_snapshot = !d->linked && !d->master && !d->aof && offset > 0 && offset < t->offset;
-
 	if (d->linked && !sampled)
 		t->cutoff = (struct timeline_cutoff){ now, SVIP_NEVER };
-	else if (!t->seen || old_snapshot)
+	else if (!t->seen || has_old_snapshot(t, d))
 		t->cutoff = (struct timeline_cutoff){ SVIP_LONG_AGO, SVIP_NEVER };
 }
 
@@ -84,8 +112,10 @@ struct max_loss_lack
 max_loss_measure(struct max_loss_trace *t, struct timeline *log, const struct master_view *m,
     const struct dataset *d, svip_ms now)
 {
-	bool emptied = is_emptied(t, timeline_keys(log), d);
+	bool emptied;
 
+	trace_reload(t, timeline_keys(log), d);
+	emptied = is_emptied(t, timeline_keys(log), d);
 	if (t->seen && now - t->at < HEARD_MS && d->master && d->at.replid == log->replid)
 		timeline_discard(log, &t->cutoff);
 	if (!timeline_locate(log, &d->at, now, &t->cutoff))
@@ -134,22 +164,77 @@ max_loss_adopt(
 }
 
 /*
- * Returns true if the replica has all that is known of a master whose node sends no samples, and
- * has been receiving more for a while.
+ * Records since when the replica has had all that is known of a master whose node sends no samples,
+ * and has been linked to it.
  */
-static bool
-follows_unsampled(struct max_loss_block *b, const struct timeline *log, const struct master_view *m,
+static void
+track_unsampled(struct max_loss_block *b, const struct timeline *log, const struct master_view *m,
     const struct dataset *d, svip_ms now)
 {
 	if (is_sampled(log, m) || !m->well || !d->linked || b->trace.cutoff.until < now) {
 		b->follows_since = 0;
-		return false;
-	}
-	if (b->follows_since == 0) {
+	} else if (b->follows_since == 0) {
 		b->follows_since = now;
 		b->follows_from = d->at.offset;
 	}
-	return now - b->follows_since >= HEARD_MS && d->at.offset != b->follows_from;
+}
+
+/* Returns true if the replica has been receiving data from such a master for a while. */
+static bool
+follows_unsampled(const struct max_loss_block *b, const struct dataset *d, svip_ms now)
+{
+	return b->follows_since != 0 && now - b->follows_since >= HEARD_MS &&
+	       d->at.offset != b->follows_from;
+}
+
+/* Returns true if the local Redis is the master, by its own report and that of a majority. */
+static bool
+is_named_master(const struct master_view *m, const struct dataset *d)
+{
+	return d->master && m->majority && m->me;
+}
+
+/* Returns true if the samples prove that the local Redis lacks no more than limit_ms of writes. */
+static bool
+is_within_limit(const struct timeline *log, const struct master_view *m, const struct dataset *d,
+    const struct max_loss_lack *lack, svip_ms limit_ms)
+{
+	struct position tolerated = max_loss_needed(log, m->epoch, m->alive, limit_ms);
+
+	if (is_named_master(m, d))
+		return true;
+	if (!m->majority || lack->everything || d->loading)
+		return false;
+	return dataset_contains(d, &tolerated);
+}
+
+static bool
+may_end_block(const struct max_loss_block *b, const struct timeline *log,
+    const struct master_view *m, const struct dataset *d, svip_ms limit_ms, svip_ms now)
+{
+	struct position in_sync = timeline_needed(log, m->epoch, m->alive);
+
+	/* 1. It is the master, or follows one against which it cannot be measured. */
+	if (is_named_master(m, d) || follows_unsampled(b, d, now))
+		return true;
+
+	/*
+	 * 2. A failover has discarded writes. The new master may lack the same ones as this
+	 * replica, so decide afresh if the samples allow that.
+	 */
+	if (b->lost_to != log->lost_to && timeline_covers(log, &b->trace.cutoff))
+		return true;
+
+	/* 3. Otherwise it must at least be within the limit. */
+	if (!b->within)
+		return false;
+
+	/* 4. That is enough if it cannot catch up, or if the limit has been raised. */
+	if (m->down || limit_ms > b->limit_ms)
+		return true;
+
+	/* 5. It must catch up fully, so that its priority does not flap around the limit. */
+	return dataset_contains(d, &in_sync);
 }
 
 void
@@ -157,24 +242,20 @@ max_loss_judge(struct max_loss_block *b, struct timeline *log, const struct mast
     const struct dataset *d, svip_ms limit_ms, svip_ms now)
 {
 	struct max_loss_lack lack = max_loss_measure(&b->trace, log, m, d, now);
-	struct position in_sync = timeline_needed(log, m->epoch, m->alive);
-	struct position tolerated = max_loss_needed(log, m->epoch, m->alive, limit_ms);
-	bool serves = d->master && m->majority && m->me;
 
-	b->within = serves || (m->majority && !lack.everything && !d->loading &&
-	                          dataset_contains(d, &tolerated));
-	/*
-	 * A replica must catch up fully, so that its priority does not flap around the limit. To be
-	 * within the limit is enough if it cannot catch up, or if the limit has been raised.
-	 */
-	if (follows_unsampled(b, log, m, d, now) || serves ||
-	    (b->within && (dataset_contains(d, &in_sync) || m->down || limit_ms > b->limit_ms)))
-		b->behind = false;
-	/* The new master may lack the same writes, so decide afresh if the samples allow that. */
-	if (b->lost_to != log->lost_to && timeline_covers(log, &b->trace.cutoff))
+	/* 1. Record what this INFO shows. */
+	b->within = is_within_limit(log, m, d, &lack, limit_ms);
+	track_unsampled(b, log, m, d, now);
+
+	/* 2. End the block if its reason is gone. */
+	if (may_end_block(b, log, m, d, limit_ms, now))
 		b->behind = false;
 	b->lost_to = log->lost_to;
+
+	/* 3. Begin one if the Redis lacks too much, even if one has just ended. */
 	max_loss_adopt(b, &lack, limit_ms, now);
+
+	/* 4. Report a lack only for a block, and only while it may exceed the limit. */
 	if (b->within || !b->behind)
 		b->lack = (struct max_loss_lack){ .ms = 0 };
 }
