@@ -44,29 +44,6 @@ judge_link(const struct handover_facts *f, bool seen_down, struct replica *r)
 	r->listed.linked |= seen_down && !r->link_expired;
 }
 
-/*
- * Marks the obstacles that the target's node can remove. Those are the priority 0 of max-data-loss,
- * and a link that has been down for too long.
- */
-static void
-mark_removable(const struct handover *h, const struct handover_facts *f, bool unblocks,
-    struct handover_plan *p)
-{
-	bool relinks = handover_is_dead(h) &&
-	               (unblocks || f->master.released || f->master.tolerated.replid != 0);
-
-	for (struct replica *r = p->facts.replica; r < p->facts.replica + p->facts.n; r++) {
-		/*
-		 * Keep the target marked as blocked while priority 0 is still reported: Sentinel
-		 * lists that for a while after the target's node has changed it.
-		 */
-		r->blocked |= h->steered != 0 && r->listed.run_id == h->steered &&
-		              (r->listed.priority == 0 || r->priority == 0);
-		if (relinks)
-			judge_link(f, p->facts.seen_down, r);
-	}
-}
-
 /* Asks only for the best replica that is left. An emptied one is taken if there is no other. */
 static void
 accept_best(const struct handover_master *m, struct plan_facts *f)
@@ -87,35 +64,20 @@ accept_best(const struct handover_master *m, struct plan_facts *f)
 		f->end = (struct dataset_end){ 0 };
 }
 
-enum { POSITIONS_MAX = 3 };
+static bool
+is_forced_by_operator(const struct handover *h)
+{
+	return handover_is_forced(h) && h->opt.kind == HANDOVER_OPERATOR;
+}
 
 /*
- * Lists the positions that a replica may have, the best first, and returns their number. `strict`
- * allows only those of a replica that is in sync. Otherwise a replica may catch up while a handover
- * pauses writes, and one within max-data-loss may replace a dead master.
+ * Returns true if only a replica that is in sync will do. A failover that is forced because svipd
+ * is stopping must not lose more than auto-failover would.
  */
-static int
-list_positions(const struct handover *h, const struct handover_facts *f,
-    const struct handover_plan *p, bool strict, struct position *list)
+static bool
+requires_sync(const struct handover *h, const struct handover_facts *f)
 {
-	const struct handover_master *m = &f->master;
-	struct position least = { f->survey->replid, handover_is_forced(h) ? 0 : h->lacked };
-	int n = 0;
-
-	if (!handover_is_dead(h)) {
-		list[n++] = least.offset > p->facts.needed.offset ? least : p->facts.needed;
-		if (!strict)
-			list[n++] = least;
-		return n;
-	}
-	list[n++] = m->needed;
-	if (m->promoted.replid != 0)
-		list[n++] = m->promoted;
-	else if (m->needed.replid == 0 && h->opt.demoted)
-		list[n++] = demoted_position(h, p);
-	if (m->tolerated.replid != 0 && !handover_is_forced(h))
-		list[n++] = m->tolerated;
-	return n;
+	return handover_is_forced(h) && h->opt.kind == HANDOVER_STOPPING && f->auto_failover;
 }
 
 /*
@@ -125,54 +87,135 @@ list_positions(const struct handover *h, const struct handover_facts *f,
 static enum difference_grade
 tolerated_difference(const struct handover *h, const struct handover_facts *f)
 {
-	if (handover_is_dead(h) || (handover_is_forced(h) && h->opt.kind == HANDOVER_OPERATOR))
+	if (handover_is_dead(h) || is_forced_by_operator(h))
 		return DIFFERENCE_NO_HOLDER;
 	return handover_is_forced(h) || f->master.overdue ? DIFFERENCE_REFUSES_WRITES
 	                                                  : DIFFERENCE_DOUBT;
+}
+
+/* Fills in the facts that the plans for a live and for a dead master share. */
+static void
+gather_facts(const struct handover *h, const struct handover_facts *f,
+    const struct survey_sentinel *s, struct plan_facts *facts)
+{
+	facts_for_plan(f->survey, s, handover_is_dead(h) ? FACTS_DEAD : FACTS_LIVE, facts);
+	facts->to = h->opt.to;
+	facts->avoid_disk_errors = h->opt.disk_full;
+	facts->tolerated = tolerated_difference(h, f);
+	/*
+	 * Keep the target marked as blocked while priority 0 is still reported: Sentinel lists that
+	 * for a while after the target's node has changed it.
+	 */
+	for (struct replica *r = facts->replica; r < facts->replica + facts->n; r++) {
+		bool is_target = h->steered != 0 && r->listed.run_id == h->steered;
+
+		if (is_target && (r->listed.priority == 0 || r->priority == 0))
+			r->blocked = true;
+	}
+}
+
+/*
+ * Makes the plan in which a replica must have `needed`. Returns true if it allows the failover.
+ * With `unblocks`, the target may be a replica that max-data-loss has blocked.
+ */
+static bool
+try_plan(struct handover_plan *p, struct position needed, bool unblocks)
+{
+	p->facts.needed = needed;
+	plan_make_unblocking(&p->facts, unblocks, &p->plan);
+	return handover_plan_allows(p);
+}
+
+static void
+plan_for_live_master(
+    const struct handover *h, const struct handover_facts *f, struct handover_plan *p)
+{
+	/* Do not pause writes again for a replica that still lacks what it did the last time. */
+	struct position least = { f->survey->replid, handover_is_forced(h) ? 0 : h->lacked };
+	struct position in_sync = least.offset > p->facts.needed.offset ? least : p->facts.needed;
+	bool unblocks = is_forced_by_operator(h);
+
+	/* 1. Prefer a replica that is in sync. */
+	if (try_plan(p, in_sync, unblocks))
+		return;
+
+	/* 2. One that lags may catch up while writes are paused. */
+	if (!requires_sync(h, f))
+		(void)try_plan(p, least, unblocks);
+}
+
+/* Tries what a dead master's successor may have, the best first, until a plan allows a failover. */
+static void
+find_successor(const struct handover *h, const struct handover_facts *f, bool unblocks,
+    struct handover_plan *p)
+{
+	const struct handover_master *m = &f->master;
+	bool just_promoted = m->promoted.replid != 0;
+	bool unsampled = m->needed.replid == 0 && !just_promoted;
+	bool tolerates_loss = m->tolerated.replid != 0 && !handover_is_forced(h);
+
+	/* 1. It has what the master's samples call for. */
+	if (try_plan(p, m->needed, unblocks))
+		return;
+
+	/* 2. It has what a master that was only just promoted had at its promotion. */
+	if (just_promoted && try_plan(p, m->promoted, unblocks))
+		return;
+
+	/* 3. It has what a demoted master reports, if nothing else is known of that master. */
+	if (unsampled && h->opt.demoted && try_plan(p, demoted_position(h, p), unblocks))
+		return;
+
+	/* 4. It is within max-data-loss. */
+	if (tolerates_loss && try_plan(p, m->tolerated, unblocks))
+		return;
+
+	/* 5. It is the best that is left, and any loss has been accepted. */
+	if (!requires_sync(h, f) && (handover_is_forced(h) || m->released)) {
+		accept_best(m, &p->facts);
+		plan_make_unblocking(&p->facts, unblocks, &p->plan);
+	}
+}
+
+static void
+plan_for_dead_master(
+    const struct handover *h, const struct handover_facts *f, struct handover_plan *p)
+{
+	const struct handover_master *m = &f->master;
+	bool by_operator = is_forced_by_operator(h);
+	/* Only an operator, or a master with even less data, overrides max-data-loss. */
+	bool unblocks = by_operator || m->restart != NULL;
+
+	/* 1. Add what is known of the master's end, and whether there is time to wait. */
+	p->facts.restart = m->restart;
+	p->facts.end = m->end;
+	p->facts.handover_follows = f->auto_failover && !handover_is_forced(h);
+	p->facts.patient = h->step < HANDOVER_ASKED && !f->sentinel_soon &&
+	                   h->now - max_ms(h->began, h->lived) < PLAN_PATIENCE_MS;
+
+	/* 2. If a loss may be accepted, the target's node can reset a link that has expired. */
+	if (unblocks || m->released || m->tolerated.replid != 0) {
+		for (int i = 0; i < p->facts.n; i++)
+			judge_link(f, p->facts.seen_down, &p->facts.replica[i]);
+	}
+
+	/* 3. Choose the target. */
+	find_successor(h, f, unblocks, p);
+
+	/* 4. Only an operator who names the target gives up the writes of a better replica. */
+	if (h->opt.to.family == 0 && (by_operator || p->facts.any_offset))
+		plan_require_most_writes(&p->facts, by_operator, &p->plan);
 }
 
 void
 handover_plan(const struct handover *h, const struct handover_facts *f,
     const struct survey_sentinel *s, struct handover_plan *p)
 {
-	/*
-	 * A failover that is forced because svipd is stopping must not lose more than auto-failover
-	 * would.
-	 */
-	bool strict = handover_is_forced(h) && h->opt.kind == HANDOVER_STOPPING && f->auto_failover;
-	bool by_operator = handover_is_forced(h) && h->opt.kind == HANDOVER_OPERATOR;
-	/* Only an operator, or a master with even less data, overrides max-data-loss. */
-	bool unblocks = by_operator || (handover_is_dead(h) && f->master.restart != NULL);
-	struct position acceptable[POSITIONS_MAX];
-	int n;
-
-	facts_for_plan(f->survey, s, handover_is_dead(h) ? FACTS_DEAD : FACTS_LIVE, &p->facts);
-	p->facts.to = h->opt.to;
-	p->facts.avoid_disk_errors = h->opt.disk_full;
-	p->facts.tolerated = tolerated_difference(h, f);
-	if (handover_is_dead(h)) {
-		p->facts.restart = f->master.restart;
-		p->facts.handover_follows = f->auto_failover && !handover_is_forced(h);
-		p->facts.patient = h->step < HANDOVER_ASKED && !f->sentinel_soon &&
-		                   h->now - max_ms(h->began, h->lived) < PLAN_PATIENCE_MS;
-		p->facts.end = f->master.end;
-	}
-	mark_removable(h, f, unblocks, p);
-	n = list_positions(h, f, p, strict, acceptable);
-	for (int i = 0; i < n; i++) {
-		p->facts.needed = acceptable[i];
-		plan_make_unblocking(&p->facts, unblocks, &p->plan);
-		if (handover_plan_allows(p))
-			break;
-	}
-	if (!handover_plan_allows(p) && handover_is_dead(h) && !strict &&
-	    (handover_is_forced(h) || f->master.released)) {
-		accept_best(&f->master, &p->facts);
-		plan_make_unblocking(&p->facts, unblocks, &p->plan);
-	}
-	/* Only an operator who names the target gives up the writes of a better replica. */
-	if (handover_is_dead(h) && h->opt.to.family == 0 && (by_operator || p->facts.any_offset))
-		plan_require_most_writes(&p->facts, by_operator, &p->plan);
+	gather_facts(h, f, s, &p->facts);
+	if (handover_is_dead(h))
+		plan_for_dead_master(h, f, p);
+	else
+		plan_for_live_master(h, f, p);
 }
 
 /*
@@ -194,19 +237,27 @@ pause_could_stall(const struct survey *survey, const struct handover_plan *p)
 	return false;
 }
 
-/*
- * Returns true if the replicas may be paused to speed up the failover. With a dead master and
- * take-at = promotion they are not, because the pause would delay the promotion and thus the VIP.
- * A leader that sees the master down needs an INFO of the last 5 s, which the pause could withhold.
- * Links to a dead host are closed first, which makes its replicas like those of a crashed Redis.
- */
+/* Returns true if the replicas may be paused to speed up the failover. */
 static bool
 may_pause_replicas(
     const struct handover *h, const struct handover_facts *f, const struct handover_plan *p)
 {
-	return !p->plan.needs_refresh && !p->facts.seen_down &&
-	       !(handover_is_dead(h) && f->takes_early) &&
-	       (h->opt.host_down || !pause_could_stall(f->survey, p));
+	/*
+	 * 1. The pause could withhold an INFO that the leader needs. One that sees the master down
+	 * needs an INFO of the last 5 s.
+	 */
+	if (p->plan.needs_refresh || p->facts.seen_down)
+		return false;
+
+	/* 2. With take-at = promotion, it would delay the promotion, and so end an outage later. */
+	if (handover_is_dead(h) && f->takes_early)
+		return false;
+
+	/*
+	 * 3. It must not stall a replica. Links to a dead host are closed first, which makes its
+	 * replicas like those of a crashed Redis.
+	 */
+	return h->opt.host_down || !pause_could_stall(f->survey, p);
 }
 
 static void
@@ -226,8 +277,9 @@ describe_request(
 		 * replica counts for the new process only if that is linked.
 		 */
 		h->request.choices |= request_choice(r->listed.run_id);
-		if (r->answered && r->run_id != 0 &&
-		    (handover_is_dead(h) || (r->profile != NULL && r->profile->linked)))
+		if (!r->answered || r->run_id == 0)
+			continue;
+		if (handover_is_dead(h) || (r->profile != NULL && r->profile->linked))
 			h->request.choices |= request_choice(r->run_id);
 	}
 	h->request.beside = s->node != -1 && s->node == p->facts.replica[likely].node;
