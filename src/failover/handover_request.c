@@ -210,22 +210,41 @@ handover_asked(struct handover *h, const struct handover_facts *f)
 	return sent ? 0 : request(h, f);
 }
 
+/* Fails the attempt after a failover that has ended without a new master. Returns 0. */
+static unsigned
+fail_after_abort(struct handover *h, const char *why)
+{
+	h->request.said = NEWS_ABORTED;
+	h->attempt.following = false;
+	return handover_fail(h,
+	    "see the logs of Sentinel (-failover-abort-...) and of the replicas; Sentinel's user must be allowed SLAVEOF, CONFIG and CLIENT there",
+	    "%s", why);
+}
+
 unsigned
 handover_moving(struct handover *h, const struct handover_facts *f)
 {
-	/*
-	 * Fail after an abort only if no failover is under way: another Sentinel may have started
-	 * one of its own meanwhile.
-	 */
-	if (h->moved == 0 && f->failover == FAILOVER_NONE &&
-	    (h->request.said == NEWS_ABORTED || h->attempt.following || f->given_up != NULL)) {
-		const char *why = h->attempt.following ? NULL : f->given_up;
+	static const char aborted[] = "Sentinel has aborted the failover";
 
-		h->request.said = NEWS_ABORTED;
-		h->attempt.following = false;
-		return handover_fail(h,
-		    "see the logs of Sentinel (-failover-abort-...) and of the replicas; Sentinel's user must be allowed SLAVEOF, CONFIG and CLIENT there",
-		    "%s", why ?: "Sentinel has aborted the failover");
-	}
-	return h->moved != 0 ? handover_verify(h, f) : 0;
+	/* 1. The master has moved, so only the outcome remains to be checked. */
+	if (h->moved != 0)
+		return handover_verify(h, f);
+
+	/*
+	 * 2. Wait while any failover is under way. Even after an abort, another Sentinel may have
+	 * started one of its own.
+	 */
+	if (f->failover != FAILOVER_NONE)
+		return 0;
+
+	/* 3. The failover that somebody else had started is over. */
+	if (h->attempt.following)
+		return fail_after_abort(h, aborted);
+
+	/* 4. This handover's own request has been given up, or its leader has reported an abort. */
+	if (f->given_up != NULL)
+		return fail_after_abort(h, f->given_up);
+	if (h->request.said == NEWS_ABORTED)
+		return fail_after_abort(h, aborted);
+	return 0;
 }
