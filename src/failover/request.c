@@ -78,13 +78,21 @@ hear_state(struct request *f, enum record_request_state state, svip_ms now)
 		f->pending_until = max_ms(f->pending_until, now + REQUEST_TURN_MS);
 }
 
+/* Returns true if `r` follows an aborted failover of the same master, which `f` describes. */
+static bool
+repeats_aborted(const struct request *f, const struct record_request *r, svip_ms now)
+{
+	bool aborted = f->state == REQUEST_ENDED && (f->begun || f->repeated);
+
+	return aborted && f->epoch == r->epoch && now - f->seen < REPEAT_MS;
+}
+
 static void
 adopt(struct request *f, const struct record_request *r, svip_ms now)
 {
 	*f = (struct request){ .id = r->id,
 		.previous_id = f->id,
-		.repeated = f->state == REQUEST_ENDED && (f->begun || f->repeated) &&
-		            f->epoch == r->epoch && now - f->seen < REPEAT_MS,
+		.repeated = repeats_aborted(f, r, now),
 		.leader = r->leader,
 		.epoch = r->epoch,
 		.choices = r->choices,
@@ -317,26 +325,37 @@ request_tell(const struct request *f, svip_ms now, struct record_request *r)
 		.seen_ms = now - f->seen };
 }
 
-/*
- * Returns true if the peer's request should replace the one that this node follows. Of two
- * concurrent requests, the one that a Sentinel has started on wins.
- */
+/* Returns true if the peer's request `r` should replace `f`, which this node follows. */
 static bool
-replaces(const struct request *f, const struct record_request *r, svip_ms now)
+should_replace(const struct request *f, const struct record_request *r, svip_ms now)
 {
 	bool newer = now - r->age_ms > f->at;
 
+	/* 1. Never go back to the previous request, or to one that has ended. */
 	if (r->id == f->previous_id || r->state == REQUEST_ENDED)
 		return false;
-	return !request_pending(f, newer ? now + SKEW_MS : now) || r->epoch > f->epoch ||
-	       (r->epoch == f->epoch && r->begun && (!f->begun || newer));
+
+	/* 2. `f` is no longer pending, or the node that has made `r` may have given up on it. */
+	if (!request_pending(f, newer ? now + SKEW_MS : now))
+		return true;
+
+	/* 3. The request to replace the later master wins. */
+	if (r->epoch != f->epoch)
+		return r->epoch > f->epoch;
+
+	/* 4. Of two concurrent requests, the one that a Sentinel has started on wins. */
+	if (r->begun != f->begun)
+		return r->begun;
+
+	/* 5. If Sentinels have started on both, the newer one wins. If on neither, `f` stays. */
+	return r->begun && newer;
 }
 
 bool
 request_heard(struct request *f, const struct record_request *r, svip_ms now)
 {
 	if (r->id != f->id) {
-		if (replaces(f, r, now))
+		if (should_replace(f, r, now))
 			adopt(f, r, now);
 		return false;
 	}
@@ -354,31 +373,74 @@ request_heard(struct request *f, const struct record_request *r, svip_ms now)
 
 /* ---- the leader's failover-timeout ---- */
 
+/* Records a failover-timeout that svipd has not lowered. */
+static void
+note_usual_timeout(struct request_timeout *t, int32_t timeout_ms, bool cancelling)
+{
+	t->usual_ms = timeout_ms;
+	/* `lowered` stays set only while this node's cancellation has yet to show in a reply. */
+	if (t->since != 0 || !cancelling)
+		t->lowered = false;
+	t->since = t->free = t->restored = 0;
+}
+
+/* Returns true if a cancellation may still need the lowered failover-timeout. */
+static bool
+needs_low_timeout(const struct request_timeout *t, const struct view *v,
+    const struct sentinel_ping *ping, bool cancelling, svip_ms now)
+{
+	if (!v->failing)
+		return false;
+	if (cancelling)
+		return true;
+	/* Another node may be cancelling a request that this node has not heard of. */
+	return ping->forced && now - t->since < UNINFORMED_MS;
+}
+
+/*
+ * Returns how long this node leaves the restoring to others. The node that has lowered the timeout
+ * goes first, and one that does not know the usual value goes last.
+ */
+static svip_ms
+find_restore_delay_ms(const struct request_timeout *t)
+{
+	if (t->usual_ms == 0)
+		return UNINFORMED_MS;
+	return t->lowered ? 0 : REQUEST_TURN_MS;
+}
+
 bool
 request_timeout_next(struct request_timeout *t, const struct view *v,
     const struct sentinel_ping *ping, bool cancelling, svip_ms now)
 {
+	/* 1. There is nothing to restore if the timeout is unknown, or is not lowered. */
 	if (!v->valid || ping->timeout_ms == 0)
 		return false;
 	if (ping->timeout_ms != REQUEST_TIMEOUT_MS) {
-		t->usual_ms = ping->timeout_ms;
-		t->lowered &= t->since == 0 && cancelling;
-		t->since = t->free = t->restored = 0;
+		note_usual_timeout(t, ping->timeout_ms, cancelling);
 		return false;
 	}
 	if (t->since == 0)
 		t->since = now;
-	if (v->failing && (cancelling || (ping->forced && now - t->since < UNINFORMED_MS))) {
+
+	/* 2. It stays lowered until the Sentinel has aborted the failover. */
+	if (needs_low_timeout(t, v, ping, cancelling, now)) {
 		t->free = 0;
 		return false;
 	}
 	if (t->free == 0)
 		t->free = now;
-	if (now - t->free < (t->usual_ms == 0 ? UNINFORMED_MS
-	                        : t->lowered  ? 0
-	                                      : REQUEST_TURN_MS) ||
-	    now - v->asked > REQUEST_RETRY_MS ||
-	    (t->restored != 0 && now - t->restored < REQUEST_RETRY_MS))
+
+	/* 3. The nodes take turns. */
+	if (now - t->free < find_restore_delay_ms(t))
+		return false;
+
+	/* 4. Do not act on an old reply, because the timeout may have been changed since. */
+	if (now - v->asked > REQUEST_RETRY_MS)
+		return false;
+
+	/* 5. Give the last attempt time to take effect. */
+	if (t->restored != 0 && now - t->restored < REQUEST_RETRY_MS)
 		return false;
 	t->restored = now;
 	return true;
