@@ -242,37 +242,82 @@ hears_majority(int instance, svip_ms now)
 	return n >= core_majority(c);
 }
 
-/*
- * Finds out whether the old master could serve again. Its own node judges that, because only it
- * knows whether Redis has lost data in a restart. Another node that is cut off with the leader must
- * assume so: the nodes on the other side count on its cancelling.
- */
+/* What this node knows of the master that the failover is to replace. */
+struct old_master {
+	bool local;          /* it is the local Redis */
+	bool answers;        /* it has just answered as a master, and is not loading */
+	bool suspect;        /* it is the local Redis, and may have lost data in a restart */
+	bool peer_judges;    /* it runs on another node, whose svipd is heard and is not stopping */
+	bool hears_majority; /* this node has recent replies from a majority of the Sentinels */
+};
+
+/* Decides whether the old master could serve again, and whether a slow failover may go on. Pure. */
+static void
+judge_master(const struct old_master *m, struct request_facts *facts)
+{
+	/* 1. Its own node judges, because only that knows whether it has lost data in a restart. */
+	if (m->peer_judges) {
+		facts->master_lives = false;
+		facts->can_wait = true;
+		return;
+	}
+
+	/* 2. If it could serve again, clients gain from a cancellation. */
+	if (m->answers && !m->suspect) {
+		facts->master_lives = true;
+		facts->can_wait = false;
+		return;
+	}
+
+	/*
+	 * 3. Another node that is cut off with the leader must not wait, although it gets no answer
+	 * from the master. The nodes on the other side count on its cancelling.
+	 */
+	facts->master_lives = false;
+	facts->can_wait = m->local || m->hears_majority;
+}
+
+static bool
+has_answered_as_master(int instance, svip_ms now)
+{
+	const struct replication_info *info = survey_master(instance, SURVEY_REQUEST);
+
+	if (info == NULL || now - survey_master_asked(instance) > PROBE_MS)
+		return false;
+	return info->master && !info->loading;
+}
+
+/* Returns true if `node`, which may be -1, is a peer that is in contact and is not stopping. */
+static bool
+is_active_peer(int node, svip_ms now)
+{
+	const struct context *d = context_get();
+
+	if (node == -1 || node == d->set->self || d->core.peer[node].leaving)
+		return false;
+	return now - trigger_exchanged(&d->core, node) < TIMING_NO_REPLY_MS;
+}
+
+/* Adds the facts about the old master, as long as the Sentinels still report it. */
 static void
 gather_master(int instance, svip_ms now, struct request_facts *facts)
 {
 	const struct context *d = context_get();
 	const struct slot *slot = &d->slot[instance];
-	const struct replication_info *master = survey_master(instance, SURVEY_REQUEST);
-	int node;
 	struct master_view named = context_master(instance, now);
+	int node = named.node == -1 ? slot->trigger.node : named.node;
+	bool stops = named.me && d->phase != PHASE_RUNNING;
+	struct old_master master;
 
 	if (named.count == 0 || named.epoch != request_of(instance)->epoch)
 		return;
-	node = named.node == -1 ? slot->trigger.node : named.node;
-	facts->master_lives = master != NULL && now - survey_master_asked(instance) <= PROBE_MS &&
-	                      master->master && !master->loading &&
-	                      !(named.me && (slot->restart.checking || slot->restart.stale));
-	facts->must_move = named.me && d->phase != PHASE_RUNNING;
-	facts->must_move |= trigger_master_lives(slot->trigger.kind);
-	if (node != -1 && node != d->set->self &&
-	    now - trigger_exchanged(&d->core, node) < TIMING_NO_REPLY_MS &&
-	    !d->core.peer[node].leaving) {
-		facts->can_wait = true;
-		facts->master_lives = false;
-	} else {
-		facts->can_wait =
-		    !facts->master_lives && (named.me || hears_majority(instance, now));
-	}
+	master = (struct old_master){ .local = named.me,
+		.answers = has_answered_as_master(instance, now),
+		.suspect = named.me && (slot->restart.checking || slot->restart.stale),
+		.peer_judges = is_active_peer(node, now),
+		.hears_majority = hears_majority(instance, now) };
+	judge_master(&master, facts);
+	facts->must_move = stops || trigger_master_lives(slot->trigger.kind);
 }
 
 static void
