@@ -85,14 +85,34 @@ repoint_is_likely(int instance)
 	return repoint_is_unsure(instance) && u->origin != ORIGIN_OPERATOR && !u->repair.elsewhere;
 }
 
-/* Returns true if the local replica follows another Redis than the master, and not by hand. */
+/*
+ * Records whom the Sentinels name, and whom a local replica follows. Returns true if the local
+ * Redis should be pointed at the master.
+ */
 static bool
-follows_another(int instance)
+track_and_assess_upstream(const struct master_view *m, bool replaced)
 {
-	if (sample_of(instance)->asked != 0)
-		note_upstream(instance);
-	return repoint_is_unsure(instance) && sample_of(instance)->upstream != 0 &&
-	       master_of(instance)->repoint.origin != ORIGIN_OPERATOR;
+	struct repoint *u = &master_of(m->instance)->repoint;
+	const struct sample *local = sample_of(m->instance);
+
+	/* 1. A majority must name another Redis. */
+	if (!m->majority)
+		return false;
+	note_masters(u, m);
+	if (m->me)
+		return false;
+
+	/* 2. A master is demoted only if protect.c says so. */
+	if (replaced)
+		return true;
+	if (!context_get()->slot[m->instance].redis_replica)
+		return false;
+
+	/* 3. A replica must follow another Redis than the master, and not by hand. */
+	if (local->asked != 0)
+		note_upstream(m->instance);
+	return repoint_is_unsure(m->instance) && local->upstream != 0 &&
+	       u->origin != ORIGIN_OPERATOR;
 }
 
 /*
@@ -116,13 +136,116 @@ is_defunct(const struct survey *f, struct svip_host host, bool *resolving)
 	return false;
 }
 
-/* ---- whether it may be pointed at the master now ---- */
+/* ---- whether it may be pointed at the master now; these functions are pure ---- */
+
+/* Returns true if svipd should look whether the local replica can be repointed. */
+static bool
+is_repointing_due(const struct repair *r, const struct slot *slot, const struct master_view *m,
+    const struct dataset *own, bool permitted)
+{
+	/* 1. Sentinel goes first. */
+	if (m->now - r->since < TURN_MS)
+		return false;
+
+	/* 2. Leave a replica alone that follows a Redis on purpose, or is still loading. */
+	if (r->elsewhere || own->loading)
+		return false;
+
+	/* 3. If svipd may not act, it looks only until `status` can tell the operator. */
+	if (!permitted && slot->stranded_since != 0)
+		return false;
+
+	/* 4. A failover may be about to change the master again. */
+	return tracker_stage(&slot->tracker, m, r->epoch, 0) == FAILOVER_NONE;
+}
+
+/* Returns true if the survey shows enough for the last step, which is to ask the local Redis. */
+static bool
+is_survey_sufficient(const struct repair *r, const struct replication_info *master,
+    const struct survey *f, svip_ms now)
+{
+	/* 1. The master must answer as one, and have loaded its data. */
+	if (master == NULL || !master->master || master->loading)
+		return false;
+
+	/*
+	 * 2. Sentinel must list the local Redis as a live replica. Sentinel itself repoints only a
+	 * Redis that it lists so, and an operator may have hidden the local one on purpose, for
+	 * example to rescue writes from its append-only file.
+	 */
+	if (f->own.port == 0)
+		return false;
+
+	/* 3. A demotion does not wait for its turn, so it needs no answer of the other replicas. */
+	if (r->demotes)
+		return true;
+	return !f->asking || now - r->began >= ATTEMPT_MS / 2;
+}
+
+/* Returns true if the latest INFOs show two servers in the roles that the repair assumes. */
+static bool
+are_roles_confirmed(const struct repair *r, const struct replication_info *local,
+    const struct replication_info *master)
+{
+	if (master == NULL || !master->master)
+		return false;
+	if (local->master != r->demotes || local->loading)
+		return false;
+	/* The run ids are equal if the "master" is the local Redis under another address. */
+	return strcmp(local->run_id, master->run_id) != 0;
+}
+
+/* Returns true if the master may have lost in a restart what the replica still has. */
+static bool
+may_have_lost(const struct dataset *master, bool has_backlog, const struct dataset *replica)
+{
+	/* 1. An empty replica has nothing to lose. */
+	if (replica->keys == 0)
+		return false;
+
+	/* 2. The master was promoted, or has loaded an offset or an append-only file with data. */
+	if (master->fork.offset != 0 || (master->aof && !master->new_aof))
+		return false;
+
+	/* 3. It knows the replica's replication id. */
+	if (dataset_reach(master, replica->at.replid) != 0)
+		return false;
+
+	/*
+	 * 4. A master that frees its backlog also forgets its previous replication id, but it keeps
+	 * its offset (replicationCron()). With a backlog, that offset proves nothing, because it
+	 * advances from 0 after a restart.
+	 */
+	return has_backlog || replica->at.offset == 0 || master->at.offset < replica->at.offset;
+}
+
+/* What REPLICAOF would do to the local replica. */
+enum resync {
+	RESYNC_PARTIAL,
+	RESYNC_FULL,
+	RESYNC_MAY_LOSE_DATA, /* a full one, from a master that may have less data */
+};
+
+static enum resync
+predict_resync(const struct replication_info *master, const struct dataset *own)
+{
+	struct dataset its;
+
+	dataset_read(&its, master);
+	if (dataset_contains(&its, &own->at) && own->at.offset + 1 >= master->backlog_from)
+		return RESYNC_PARTIAL;
+	if (may_have_lost(&its, master->backlog_from != 0, own))
+		return RESYNC_MAY_LOSE_DATA;
+	return RESYNC_FULL;
+}
 
 /*
- * Keeps the purpose of parallel-syncs: a replica serves no reads during a full resynchronisation.
+ * Records since when no other replica is in a full resynchronisation, and returns true once it is
+ * the local replica's turn. That keeps the purpose of parallel-syncs: a replica serves no reads
+ * during a full resynchronisation.
  */
 static bool
-has_turn(struct repair *r, const struct survey *f, svip_ms now)
+try_take_turn(struct repair *r, const struct survey *f, svip_ms now)
 {
 	bool syncing = false;
 	int before = 0;
@@ -137,94 +260,98 @@ has_turn(struct repair *r, const struct survey *f, svip_ms now)
 		    a->data.at.replid != f->replid && svip_host_order(&a->listed.host, &f->own) < 0;
 	}
 	r->attempt_ms = ATTEMPT_MS;
-	r->slot_free = syncing ? 0 : r->slot_free ?: now;
-	return !syncing && now - r->slot_free >= (svip_ms)before * TURN_MS;
-}
-
-/*
- * A master that has loaded neither an offset nor an AOF may have lost what the replica still has.
- * One that frees its backlog also forgets its previous replication id, but it keeps its offset
- * (replicationCron()). With a backlog, that offset proves nothing, because it advances from 0 after
- * a restart.
- */
-static bool
-may_have_lost(const struct dataset *master, bool has_backlog, const struct dataset *replica)
-{
-	if (!has_backlog && replica->at.offset != 0 && master->at.offset >= replica->at.offset)
-		return false;
-	return master->fork.offset == 0 && (!master->aof || master->new_aof) &&
-	       dataset_reach(master, replica->at.replid) == 0 && replica->keys > 0;
-}
-
-static bool
-may_repoint(
-    int instance, const struct replication_info *local, const struct replication_info *master)
-{
-	struct repoint *u = &master_of(instance)->repoint;
-	const struct survey *f = survey_read(instance, SURVEY_REPOINT, NULL, clock_ms());
-	const struct dataset *own = &sample_of(instance)->data;
-	struct slot *slot = &context_get()->slot[instance];
-	bool resolving = false;
-	struct dataset its;
-
-	if (u->origin == ORIGIN_UNKNOWN && !is_defunct(f, local->upstream, &resolving)) {
-		u->repair.elsewhere = !resolving && u->repair.attempt_ms == ATTEMPT_MAX_MS;
+	if (syncing) {
+		r->slot_free = 0;
 		return false;
 	}
-	if (u->origin == ORIGIN_OPERATOR || u->follows == u->named)
-		return false;
-	slot->stranded_since = u->repair.since;
-	slot->stranded_with_data = false;
-	dataset_read(&its, master);
-	if (dataset_contains(&its, &own->at) && own->at.offset + 1 >= master->backlog_from)
-		return true;
-	slot->stranded_with_data = may_have_lost(&its, master->backlog_from != 0, own);
-	return !slot->stranded_with_data && has_turn(&u->repair, f, clock_ms());
+	if (r->slot_free == 0)
+		r->slot_free = now;
+	return now - r->slot_free >= (svip_ms)before * TURN_MS;
 }
 
-/* Do not demote a Redis that has just been promoted in that master's place. */
-static bool
-may_demote(const struct replication_info *local, const struct replication_info *master)
+/* ---- sending REPLICAOF ---- */
+
+static void
+demote_if_safe(
+    int instance, const struct replication_info *local, const struct replication_info *master)
 {
-	return strcmp(local->previous_id, master->id) != 0;
+	const struct context *d = context_get();
+	const struct repair *r = &master_of(instance)->repoint.repair;
+	const struct svip_host *host = &d->core.master[r->sentinel][instance];
+	/* Do not demote a Redis that has just been promoted in that master's place. */
+	bool is_successor = strcmp(local->previous_id, master->id) == 0;
+
+	if (is_successor || !may_act(instance))
+		return;
+	log_notice("%s: the local Redis has been replaced by %s: demoting it at offset %llu",
+	    d->slot[instance].name, text_host(host), (unsigned long long)local->offset);
+	(void)redis_server_demote(d->redis, instance, host);
 }
 
+static void
+repoint_if_safe(
+    int instance, const struct replication_info *local, const struct replication_info *master)
+{
+	struct context *d = context_get();
+	struct slot *slot = &d->slot[instance];
+	struct repoint *u = &master_of(instance)->repoint;
+	const struct svip_host *host = &d->core.master[u->repair.sentinel][instance];
+	const struct survey *f = survey_read(instance, SURVEY_REPOINT, NULL, clock_ms());
+	bool resolving = false;
+	enum resync resync;
+
+	/*
+	 * 1. If it is unknown who has chosen the replica's upstream, that Redis must be defunct.
+	 * Stop looking once the attempts have reached their longest interval.
+	 */
+	if (u->origin == ORIGIN_UNKNOWN && !is_defunct(f, local->upstream, &resolving)) {
+		u->repair.elsewhere = !resolving && u->repair.attempt_ms == ATTEMPT_MAX_MS;
+		return;
+	}
+
+	/* 2. An operator or Sentinel may have repointed it meanwhile. */
+	if (u->origin == ORIGIN_OPERATOR || u->follows == u->named)
+		return;
+
+	/* 3. It is stranded. `status` reports that, even if svipd cannot repair it. */
+	resync = predict_resync(master, &sample_of(instance)->data);
+	slot->stranded_since = u->repair.since;
+	slot->stranded_with_data = resync == RESYNC_MAY_LOSE_DATA;
+
+	/* 4. Never overwrite data that the master may lack. Full resynchronisations take turns. */
+	if (resync == RESYNC_MAY_LOSE_DATA)
+		return;
+	if (resync == RESYNC_FULL && !try_take_turn(&u->repair, f, clock_ms()))
+		return;
+
+	/* 5. Repoint it, if the settings and Redis' permissions allow that. */
+	if (!may_act(instance))
+		return;
+	log_notice(
+	    "%s: the local Redis still follows %s, which is no longer the master or is down: pointing it at %s",
+	    slot->name, text_host(&local->upstream), text_host(host));
+	(void)redis_server_demote(d->redis, instance, host);
+}
+
+/* Ends an attempt with the local Redis' reply to INFO. */
 static void
 on_local(int instance, svip_ms asked, const struct replication_info *local, enum reply_fault fault,
     const char *text)
 {
-	const struct context *d = context_get();
 	const struct repair *r = &master_of(instance)->repoint.repair;
 	const struct replication_info *master = survey_master(instance, SURVEY_REPOINT);
-	const struct svip_host *host = &d->core.master[r->sentinel][instance];
 
 	if (fault == REPLY_FINE)
 		note_upstream(instance);
-	/* The run ids are equal if the "master" is the local Redis under another address. */
-	if (fault == REPLY_FINE && master != NULL && master->master &&
-	    local->master == r->demotes && !local->loading &&
-	    strcmp(local->run_id, master->run_id) != 0 &&
-	    (r->demotes ? may_demote(local, master) : may_repoint(instance, local, master)) &&
-	    may_act(instance)) {
+	if (fault == REPLY_FINE && are_roles_confirmed(r, local, master)) {
 		if (r->demotes)
-			log_notice(
-			    "%s: the local Redis has been replaced by %s: demoting it at offset %llu",
-			    d->slot[instance].name, text_host(host),
-			    (unsigned long long)local->offset);
+			demote_if_safe(instance, local, master);
 		else
-			log_notice(
-			    "%s: the local Redis still follows %s, which is no longer the master or is down: pointing it at %s",
-			    d->slot[instance].name, text_host(&local->upstream), text_host(host));
-		(void)redis_server_demote(d->redis, instance, host);
+			repoint_if_safe(instance, local, master);
 	}
 	survey_end(instance, SURVEY_REPOINT);
 }
 
-/*
- * Goes on once the master answers and Sentinel lists the local Redis as a live replica. Sentinel
- * itself repoints only a Redis that it lists so, and an operator may have hidden the local one on
- * purpose, for example to rescue writes from its append-only file.
- */
 static void
 on_survey(int instance)
 {
@@ -233,8 +360,7 @@ on_survey(int instance)
 	const struct survey *f = survey_read(instance, SURVEY_REPOINT, NULL, clock_ms());
 	svip_ms now = clock_ms();
 
-	if (master != NULL && master->master && !master->loading && !r->asked && f->own.port != 0 &&
-	    (r->demotes || !f->asking || now - r->began >= ATTEMPT_MS / 2))
+	if (!r->asked && is_survey_sufficient(r, master, f, now))
 		r->asked = sample_request(instance, now, on_local) == 0;
 }
 
@@ -269,25 +395,17 @@ is_due(int instance, const struct repair *r, const struct master_view *m)
 
 	if (r->demotes)
 		return may_act(instance) && permit_pause_known() && !slot->redis_loading;
-	/* If svipd may not act, it looks only until `status` can tell the operator. */
-	return m->now - r->since >= TURN_MS && !r->elsewhere &&
-	       !sample_of(instance)->data.loading &&
-	       (may_act(instance) || slot->stranded_since == 0) &&
-	       tracker_stage(&slot->tracker, m, r->epoch, 0) == FAILOVER_NONE;
+	return is_repointing_due(r, slot, m, &sample_of(instance)->data, may_act(instance));
 }
 
 void
 repoint_check(const struct master_view *m, bool replaced)
 {
-	const struct context *d = context_get();
 	int s = m->instance;
 	struct repair *r = &master_of(s)->repoint.repair;
 	svip_ms now = m->now;
 
-	if (m->majority)
-		note_masters(&master_of(s)->repoint, m);
-	if (!m->majority || m->me ||
-	    !(replaced || (d->slot[s].redis_replica && follows_another(s)))) {
+	if (!track_and_assess_upstream(m, replaced)) {
 		end_repair(s);
 		return;
 	}
