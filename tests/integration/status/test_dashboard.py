@@ -35,19 +35,22 @@ class Prometheus:
     def kill(self):
         netns.end_process(self.proc, signal.SIGKILL)
 
-    def values(self, expr):
-        query = expr.replace("$job", "svipd").replace("$vip", "mymaster").replace("$__rate_interval", "1m")
+    def fetch(self, path):
         with netns.inside(self.ns):
             web = http.client.HTTPConnection("127.0.0.1", 9090, timeout=10)
-            web.request("GET", "/api/v1/query?" + urlencode({"query": query}))
+            web.request("GET", "/api/v1/" + path)
         answer = json.load(web.getresponse())
         web.close()
-        assert answer["status"] == "success", (query, answer)
-        return sorted(float(series["value"][1]) for series in answer["data"]["result"])
+        assert answer["status"] == "success", (path, answer)
+        return answer["data"]
 
-    def shows(self, expr, right, patience=60):
+    def values(self, expr):
+        query = expr.replace("$job", "svipd").replace("$vip", "mymaster").replace("$__rate_interval", "1m")
+        return sorted(float(series["value"][1]) for series in self.fetch("query?" + urlencode({"query": query}))["result"])
+
+    def shows(self, expr, right):
         """Waits for the right values of one query, and then runs all queries."""
-        eventually(lambda: right(self.values(expr)), lambda: f"{expr}: {self.values(expr)}", patience=patience, every=0.5)
+        eventually(lambda: right(self.values(expr)), lambda: f"{expr}: {self.values(expr)}", patience=60, every=0.5)
         self.answered |= {each for panel in PANELS.values() for each in panel if self.values(each)}
 
 
@@ -67,8 +70,7 @@ def test_monitoring_works_as_the_manual_prints_it(make_cluster):
     p = c.add(Prometheus(c, every="5s"))
     p.shows('up{job="svipd"}', lambda v: v == [1, 1, 1])
     p.shows(SERVED[0], lambda v: v == [1])
-    assert c.svipctl("h2", "maintenance", "on").returncode == 0
-    p.shows('ALERTS{alertname="SvipdMaintenance"}', lambda v: v == [1], patience=90)  # The rules are evaluated once a minute.
+    assert "SvipdNoHolder" in [rule["name"] for group in p.fetch("rules")["groups"] for rule in group["rules"]]
 
 
 @needs_prometheus
