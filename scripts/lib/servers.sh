@@ -1,16 +1,28 @@
 # shellcheck shell=sh
 # SPDX-License-Identifier: BSD-2-Clause
-# Finds or fetches other versions of Redis and Valkey, and runs tests with each. It must never let this host's own Redis stand in for one.
+# Finds or fetches other versions of Redis, Valkey and Ansible, and runs tests with each. It must never let this host's own stand in for one.
 : "${here:?}" "${build:?}"
 
 # The oldest and the newest servers of doc/COMPATIBILITY.md, as packages of conda-forge.
 server_packages='redis-server=6.2 redis-server=8.8 valkey-server=9.1'
 # A directory for each server, with links to its programs alone: its own directory may have other programs, such as openssl.
 server_links=$build/servers/links
+ansible_links=$build/servers/ansible-links
+
+has_micromamba()
+{
+	command -v micromamba >/dev/null
+}
 
 can_get_servers()
 {
-	[ -n "${SVIP_SERVER_DIR:-}" ] || command -v micromamba >/dev/null
+	[ -n "${SVIP_SERVER_DIR:-}" ] || has_micromamba
+}
+
+# fetch_package PACKAGE PREFIX
+fetch_package()
+{
+	step servers "installing $1 from conda-forge" micromamba create -y -r "$build/servers/cache" -p "$2" --override-channels -c conda-forge "$1"
 }
 
 # print_family DIR: prints "valkey" or "redis". Valkey may install its programs under both names.
@@ -35,9 +47,7 @@ fetch_servers()
 {
 	for package in $server_packages; do
 		prefix=$build/servers/${package%%-*}-${package#*=}
-		[ -x "$prefix/bin/${package%=*}" ] ||
-		    step servers "installing $package from conda-forge" \
-		    micromamba create -y -r "$build/servers/cache" -p "$prefix" --override-channels -c conda-forge "$package"
+		[ -x "$prefix/bin/${package%=*}" ] || fetch_package "$package" "$prefix"
 		link_server "$prefix"
 	done
 }
@@ -65,6 +75,28 @@ test_servers()
 	done
 	PATH=$own_path
 	unset SVIP_SERVER
+}
+
+# Installs ansible-core anew each time, so that it is the newest.
+prepare_ansible()
+{
+	has_micromamba || die "soak ansible has no ansible-core: install micromamba"
+	prefix=$build/servers/ansible-core
+	rm -rf "$prefix" "$ansible_links"
+	fetch_package ansible-core "$prefix"
+	[ -x "$prefix/bin/ansible-playbook" ] || die "ansible-core has not installed $prefix/bin/ansible-playbook"
+	mkdir "$ansible_links"
+	ln -s "$prefix/bin/ansible-playbook" "$ansible_links/"
+}
+
+# test_ansible TEST...: runs these cluster tests with that ansible-core; adds to passed, failed and skipped.
+test_ansible()
+{
+	own_path=$PATH PATH=$ansible_links:$PATH
+	say "with $(LC_ALL=C.UTF-8 ansible-playbook --version </dev/null 2>&1 | sed -n 1p) ($build/servers/ansible-core.log)"
+	integration redis "$@"
+	cp integration-redis.log "$build/servers/ansible-core.log"
+	PATH=$own_path
 }
 
 # The build changes the current directory.
