@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "wire/arp_nd.h"
@@ -559,25 +560,58 @@ errors_have_right_checksums_and_quote_what_came(void **state)
 	}
 }
 
+/* What was read must stand in the frame's `len` bytes. Returns true if anything was read. */
+static bool
+check_what_is_read(const uint8_t *frame, size_t len)
+{
+	struct arp_nd_claim claim;
+	struct arp_nd_syn syn;
+
+	if (arp_nd_claim_read(frame, len, &claim)) {
+		size_t at = claim.addr.family == 4 ? 28 : 62;
+
+		assert_true(at + svip_addr_len(&claim.addr) <= len);
+		assert_memory_equal(claim.addr.bytes, &frame[at], svip_addr_len(&claim.addr));
+		assert_non_null(memmem(frame, len, claim.mac, sizeof(claim.mac)));
+		return true;
+	}
+	if (arp_nd_syn_read(frame, len, &syn)) {
+		assert_ptr_equal(syn.packet, &frame[14]);
+		assert_true(14 + syn.quote <= len);
+		assert_memory_equal(syn.from.bytes, &frame[syn.from.family == 4 ? 26 : 22],
+		    svip_addr_len(&syn.from));
+		return true;
+	}
+	return false;
+}
+
+/* Valid frames, with some bytes replaced, and cut or padded to any length. */
 static void
 random_bytes_do_no_harm(void **state)
 {
-	uint32_t seed = 7;
+	static const struct {
+		const uint8_t *bytes;
+		size_t len;
+	} valid[] = { { request, sizeof(request) }, { na, sizeof(na) }, { syn4, sizeof(syn4) },
+		{ syn6, sizeof(syn6) } };
+	unsigned seed = 7;
 
-	for (int n = 0; n < 200000; n++) {
-		uint8_t frame[128];
-		struct arp_nd_claim claim;
-		struct arp_nd_syn syn;
-		size_t len = n % (int)sizeof(frame);
+	for (size_t kind = 0; kind < sizeof(valid) / sizeof(valid[0]); kind++) {
+		int accepted = 0;
 
-		for (size_t i = 0; i < len; i++)
-			frame[i] = (uint8_t)((seed = seed * 1664525 + 1013904223) >> 24);
-		if (n % 2 == 0 && len >= 22)
-			memcpy(&frame[12], n % 4 == 0 ? &request[12] : &na[12], 10);
-		(void)arp_nd_claim_read(frame, len, &claim);
-		if (n % 8 == 1 && len >= 22)
-			memcpy(&frame[12], n % 16 == 1 ? &syn4[12] : &syn6[12], 10);
-		(void)arp_nd_syn_read(frame, len, &syn);
+		for (int n = 0; n < 50000; n++) {
+			uint8_t frame[128];
+			size_t len = (size_t)rand_r(&seed) % sizeof(frame);
+
+			for (size_t i = 0; i < sizeof(frame); i++)
+				frame[i] = (uint8_t)rand_r(&seed);
+			memcpy(frame, valid[kind].bytes, valid[kind].len);
+			for (int k = rand_r(&seed) % 6; k >= 0; k--)
+				frame[(size_t)rand_r(&seed) % valid[kind].len] =
+				    (uint8_t)rand_r(&seed);
+			accepted += check_what_is_read(frame, len);
+		}
+		assert_in_range(accepted, 1000, 49000);
 	}
 }
 

@@ -233,12 +233,31 @@ a_pid_file_that_cannot_be_written_is_named(void **state)
 	unlink(link);
 }
 
+/* The log goes to stderr there, so the output must also stay open. */
 static void
 in_the_foreground_nobody_is_told(void **state)
 {
-	daemonise_ready();
-	daemonise_failed("whatever");
-	daemonise_fini();
+	char said[64] = "";
+	int out[2], status;
+	pid_t child;
+
+	assert_int_equal(pipe2(out, O_CLOEXEC), 0);
+	child = fork();
+	assert_true(child >= 0);
+	if (child == 0) {
+		for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+			dup2(out[1], fd);
+		daemonise_failed("whatever");
+		daemonise_ready();
+		daemonise_fini();
+		_exit(dprintf(STDOUT_FILENO, "out ") < 0 || dprintf(STDERR_FILENO, "err") < 0);
+	}
+	close(out[1]);
+	assert_int_equal(waitpid(child, &status, 0), child);
+	assert_int_equal(status, 0);
+	assert_int_equal(read(out[0], said, sizeof(said) - 1), strlen("out err"));
+	assert_string_equal(said, "out err");
+	close(out[0]);
 }
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)

@@ -750,24 +750,59 @@ a_message_cut_off_is_refused(void **state)
 	}
 }
 
+/* Parses `len` bytes, behind which the buffer has `filler`. */
+static bool
+parse_before(const char *message, size_t len, int filler)
+{
+	char buf[RTNL_MSG_MAX] __attribute__((aligned(8)));
+
+	memset(buf, filler, sizeof(buf));
+	memcpy(buf, message, len);
+	memset(&seen, 0, sizeof(seen));
+	n_seen = 0;
+	return rtnl_parse(buf, len, see, NULL);
+}
+
+/* A damaged message is reported if it is accepted, and nothing behind its end is read. */
 static void
 random_bytes_do_no_harm(void **state)
 {
 	char from[RTNL_MSG_MAX] __attribute__((aligned(8)));
 	struct rtnl_address a = make("10.0.0.50/32");
 	static const uint16_t types[] = { RTM_NEWADDR, RTM_NEWLINK, RTM_NEWNEIGH, RTM_NEWROUTE };
-	size_t len = rtnl_put_address(from, 1, &a, 3);
+	size_t whole = rtnl_put_address(from, 1, &a, 3);
 	unsigned seed = 20261;
+	int accepted = 0;
 
-	for (int i = 0; i < 200000; i++) {
+	for (int i = 0; i < 100000; i++) {
 		char buf[RTNL_MSG_MAX] __attribute__((aligned(8)));
+		struct nlmsghdr *nlh = (struct nlmsghdr *)buf;
+		size_t len = 1 + (size_t)rand_r(&seed) % whole;
+		struct rtnl_info first;
+		bool valid;
 
-		memcpy(buf, from, len);
-		((struct nlmsghdr *)buf)->nlmsg_type = types[i % 4];
-		for (int k = rand_r(&seed) % 6; k >= 0; k--)
+		memcpy(buf, from, whole);
+		nlh->nlmsg_type = types[i % 4];
+		nlh->nlmsg_len = (uint32_t)len;
+		for (int k = rand_r(&seed) % 6; k > 0; k--)
 			buf[(size_t)rand_r(&seed) % len] = (char)rand_r(&seed);
-		(void)rtnl_parse(buf, len, see, NULL);
+		valid = parse_before(buf, len, 0x00);
+		assert_true(!valid || n_seen > 0);
+		first = seen;
+		assert_int_equal(parse_before(buf, len, 0x55), valid);
+		assert_int_equal(seen.kind, first.kind);
+		assert_memory_equal(
+		    &seen.address.addr, &first.address.addr, sizeof(struct svip_addr));
+		assert_int_equal(seen.address.ifindex, first.address.ifindex);
+		assert_int_equal(seen.address.valid_s, first.address.valid_s);
+		assert_memory_equal(seen.link.name, first.link.name, sizeof(first.link.name));
+		assert_int_equal(seen.link.ifindex, first.link.ifindex);
+		assert_int_equal(seen.neighbour.state, first.neighbour.state);
+		assert_memory_equal(
+		    &seen.route.route.to, &first.route.route.to, sizeof(struct svip_addr));
+		accepted += valid;
 	}
+	assert_in_range(accepted, 1000, 99000);
 }
 
 static void
