@@ -8,7 +8,7 @@
  * net.c       who reaches whom, datagrams, connections
  * sentinel.c  Sentinels and their Redis servers
  * kernel.c    what each host's kernel has, and the checks of that
- * hands.c     the daemon's orders to the kernel, system call by system call
+ * vip_io.c    the daemon's orders to the kernel, system call by system call
  * node.c      what the daemon does around the core
  * fault.c     what goes wrong, and when
  * change.c    configurations that follow each other
@@ -363,7 +363,7 @@ void kernel_freeze(struct sim *, int x, sim_us lasts); /* the whole machine */
 void kernel_named(
     struct sim *, int x); /* before a Sentinel names x: that must not excuse x's hold until now */
 
-/* hands.c */
+/* vip_io.c */
 void hands_start(struct sim *, int x);
 void hands_hold(struct sim *, int x, uint64_t epoch, svip_ms until, enum basis);
 void hands_drop(struct sim *, int x);
