@@ -4,6 +4,7 @@
 
 #define DISTRUSTED "svipd.? warning: *the local Redis has restarted with less data"
 #define BUSY "BUSY Redis is busy running a script."
+#define NOAUTH "NOAUTH Authentication required."
 
 /* ---- a master that hangs first ---- */
 
@@ -128,4 +129,26 @@ STORY(a_former_master_that_boots_with_host_names_is_demoted_without_a_failover)
 	run(12000);
 	never(FAILOVER);
 	CHECK(healthy() && holder() != A && missing_writes(A) <= 5);
+}
+
+/* ---- a master that answers with errors while it loads ---- */
+
+/* The master has no keys yet when the errors end, and the replicas are stale. */
+SWEEP_BY(an_error_does_not_show_that_a_master_has_loaded_its_data, 0, 2, 1)
+{
+	start(.before = aof_on_a, .keys = 2, .workload = UPDATES);
+	lock_out(B, true);
+	lock_out(C, true);
+	run(8000);
+	crash_redis(A);
+	refuse(A, REDIS_PORT, BY_SVIPD, "", (const char *[]){ NOAUTH, NOPERM, BUSY }[at]);
+	start_redis(A, AOF, 20000);
+	run(3000);
+	permit(A);
+	run(16000);
+	never("host.? takes the VIP");
+	run(5000);
+	never(DISTRUSTED);
+	never(FAILOVER);
+	CHECK(healthy() && holder() == A && lost_writes() == 0);
 }
