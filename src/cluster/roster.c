@@ -276,6 +276,16 @@ roster_ask(struct roster_entry *e, bool local, rconn_answer *on_info, uint64_t i
 	rconn_flush(e->probe.conn);
 }
 
+enum durability
+roster_master_durability(const struct roster *all)
+{
+	const struct profile *p = &all->master.profile;
+
+	if (p->info.port == 0) /* it has only been seen loading, which hides an append-only file */
+		return DURABILITY_UNKNOWN;
+	return durability_judge_master(p->info.aof, p->setting[PROFILE_SAVE]);
+}
+
 int
 roster_number(const struct roster_entry *e, enum profile_setting setting)
 {

@@ -86,6 +86,9 @@ void roster_ask(struct roster_entry *, bool local, rconn_answer *on_info, uint64
 /* Call it when the reply to ACL USERS was too large. That query is then rarely repeated. */
 void roster_note_too_many_users(struct roster_entry *);
 
+/* Returns what the master was set up to keep when it was last surveyed. */
+enum durability roster_master_durability(const struct roster *);
+
 /* Returns a setting as config_value_number() does. */
 int roster_number(const struct roster_entry *, enum profile_setting);
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster/address.h"
+#include "cluster/master.h"
 #include "ipc/orphan.h"
 #include "node/movers.h"
 #include "os/clock.h"
@@ -160,7 +161,7 @@ read_master(
 	m->overdue = t->kind != TRIGGER_NONE && t->suspect <= now - HANDOVER_STOP_MS;
 	m->aof = subject->remote ? slot->readiness.master_aof
 	                         : !redis_server_volatile(d->redis, instance);
-	m->persists = subject->remote || redis_server_persists(d->redis, instance);
+	m->persists = roster_master_durability(&master_of(instance)->roster) != DURABILITY_NOTHING;
 	m->starting = m->may_return && now - min_ms(t->down, t->suspect) < PLAN_PATIENCE_MS;
 	if (slot->restart.stale && !subject->remote)
 		m->restart = &slot->restart.data;

@@ -152,3 +152,41 @@ SWEEP_BY(an_error_does_not_show_that_a_master_has_loaded_its_data, 0, 2, 1)
 	never(FAILOVER);
 	CHECK(healthy() && holder() == A && lost_writes() == 0);
 }
+
+/* ---- persistence that changes at run time ---- */
+
+static void
+persist_nothing(void)
+{
+	for (int h = A; h <= C; h++)
+		persist(h, EMPTY);
+}
+
+/* at 0: it gets save points, as from CONFIG SET. at 1: it gets an append-only file. */
+SWEEP_BY(a_master_that_has_begun_to_persist_is_waited_for, 0, 1, 1)
+{
+	enum disk disk = at == 0 ? SNAPSHOT : AOF;
+
+	start(.before = persist_nothing);
+	persist(A, disk);
+	run(at == 0 ? 10000 : 4000);
+	stop_redis(A);
+	run(2000);
+	start_redis(A, disk, 0);
+	run(5000);
+	never(FAILOVER);
+	CHECK(healthy() && holder() == A && lost_writes() == 0);
+}
+
+/* The replicas lack a moment, but the master would come back with less. */
+SWEEP_BY(a_master_that_has_ceased_to_persist_is_not_waited_for, 0, 1, 1)
+{
+	start(.before = at == 0 ? NULL : aof_on_a);
+	persist_nothing();
+	run(10000);
+	lock_out(B, true);
+	lock_out(C, true);
+	run(700);
+	crash_redis(A);
+	expect(1000, FAILOVER);
+}
