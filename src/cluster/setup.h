@@ -14,6 +14,7 @@ enum setup_key {
 	SETUP_MIN_REPLICAS,
 	SETUP_DISKLESS,
 	SETUP_DISKLESS_DELAY,
+	SETUP_IGNORE_DISK_ERRORS, /* unknown before Redis 7.0 */
 	/* Of each Sentinel. */
 	SETUP_QUORUM,
 	SETUP_DOWN_AFTER,
@@ -34,8 +35,9 @@ static inline const char *
 setup_name(enum setup_key key)
 {
 	static const char *const names[SETUP_KEYS] = { "appendonly", "min-replicas-to-write",
-		"repl-diskless-sync", "repl-diskless-sync-delay", "quorum",
-		"down-after-milliseconds", "failover-timeout" };
+		"repl-diskless-sync", "repl-diskless-sync-delay",
+		"replica-ignore-disk-write-errors", "quorum", "down-after-milliseconds",
+		"failover-timeout" };
 
 	return names[key];
 }

@@ -186,9 +186,11 @@ def test_check_notes_what_differs_from_the_recommended_settings_with_commands_th
         for command in (command for row in found.values() for command in row["remedy_commands"]):
             assert run(c.hosts["h1"].ns, "sh", "-c", command).strip() == "OK", command
 
+    with c.redis("h1") as redis:
+        ignore_errors = set(redis.call("CONFIG", "GET", "replica-ignore-disk-write-errors")[:1])  # Redis 6.2 lacks it
     found = notes()
     assert set(found) == {"appendonly", "min-replicas-to-write", "repl-diskless-sync", "repl-diskless-sync-delay", "down-after",
-                          "failover-timeout", "fence"}
+                          "failover-timeout", "fence"} | ignore_errors
     assert found["appendonly"]["remedy_commands"] == [] and "Turn on the append-only file" in found["appendonly"]["remedy"]
     assert len(found["failover-timeout"]["remedy_commands"]) == 3
     text = c.svipctl("h1", "check", timeout=30).stdout
