@@ -257,6 +257,7 @@ unit_tests = \
 	%D%/unit/test_readiness \
 	%D%/unit/test_readiness_reply \
 	%D%/unit/test_records \
+	%D%/unit/test_redis_conf \
 	%D%/unit/test_released \
 	%D%/unit/test_replication_reply \
 	%D%/unit/test_status_json \
@@ -308,6 +309,7 @@ check_LIBRARIES = %D%/unit/libcounted.a
 %C%_unit_libcounted_a_SOURCES = $(libdiagnosis_a_SOURCES)
 %C%_unit_libcounted_a_CFLAGS = $(AM_CFLAGS) -fsanitize-coverage=trace-pc
 %C%_unit_test_causes_LDADD = %D%/unit/libcounted.a libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
+%C%_unit_test_redis_conf_LDADD = libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
 %C%_unit_test_svipctl_LDADD = $(SVIPCTL_LIBS) $(CMOCKA_LIBS)
 noinst_HEADERS += \
 	%D%/unit/conf_temp.h \

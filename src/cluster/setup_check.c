@@ -47,6 +47,16 @@ on_redis(void *ctx, uint64_t key, const struct redisReply *reply, svip_ms asked)
 }
 
 static void
+on_local_info(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	const struct reader *r = ((struct probe *)ctx)->ctx;
+	struct setup *s = &ipc_server_snapshot()->setup[r->instance];
+
+	if (reply != NULL)
+		(void)config_reply_file(reply, s->config_file, sizeof(s->config_file));
+}
+
+static void
 on_sentinel(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
 	const struct reader *r = ((struct probe *)ctx)->ctx;
@@ -73,6 +83,8 @@ ask(struct probe *p)
 		(void)rconn_ask(p->conn,
 		    RCONN_WORDS("CONFIG", "GET", setup_name((enum setup_key)key)), on_redis,
 		    (uint64_t)key);
+	if (!r->sentinel && r->server == context_get()->set->self && p->conn != NULL)
+		(void)rconn_ask(p->conn, RCONN_WORDS("INFO", "server"), on_local_info, 0);
 }
 
 /* Gives up on a host that does not answer, so that it delays the check only once. */
@@ -146,6 +158,7 @@ setup_check_start(void)
 		struct setup *s = &ipc_server_snapshot()->setup[i];
 
 		memset(s->value, SETTING_UNKNOWN, sizeof(s->value));
+		s->config_file[0] = '\0';
 		s->id = d->slot[i].conf->id;
 		n_results = i + 1;
 	}

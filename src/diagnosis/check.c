@@ -468,6 +468,23 @@ check_tell(const struct report *report)
 	said = now;
 }
 
+/* Lists the local servers' configuration files, for svipctl: svipd's user may not read them. */
+static json_t *
+list_redis_files(const struct report *r)
+{
+	json_t *files = json_array();
+
+	CORE_EACH(i, r->core) {
+		const struct setup *setup = &r->snapshot->setup[i];
+
+		if (setup->id == r->slot[i].conf->id && setup->config_file[0] != '\0')
+			json_array_append_new(
+			    files, json_stringn(setup->config_file,
+			               strnlen(setup->config_file, SET_PATH_MAX)));
+	}
+	return files;
+}
+
 json_t *
 check_json(const struct report *report, json_t *diff, bool diff_runs)
 {
@@ -477,7 +494,8 @@ check_json(const struct report *report, json_t *diff, bool diff_runs)
 	put_channel(&t, report, diff);
 	put_causes(&t, report);
 	recommended_each(report, add_note, &t);
-	return json_pack("{s:b, s:I, s:s, s:o}", "running",
+	return json_pack("{s:b, s:I, s:s, s:o, s:o}", "running",
 	    s->running || diff_runs || report->snapshot->setup_runs, "age_ms",
-	    (json_int_t)(report->now - s->when), "verdict", words[t.worst], "checks", t.rows);
+	    (json_int_t)(report->now - s->when), "verdict", words[t.worst], "checks", t.rows,
+	    "redis_files", list_redis_files(report));
 }

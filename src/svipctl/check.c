@@ -15,6 +15,7 @@
 
 #include "client.h"
 #include "field.h"
+#include "redis_conf.h"
 #include "util/text.h"
 #include "wire/advice_json.h"
 
@@ -73,23 +74,55 @@ check_saved_ruleset(void)
 	return found[0] != '\0' ? found : NULL;
 }
 
+/* Adds a row to the reply. It is degraded if it has a remedy, and otherwise ok. */
+static void
+add_row(json_t *answer, const char *name, const char *detail, const char *remedy)
+{
+	json_t *row = json_pack("{s:s, s:s, s:s}", "name", name, "verdict",
+	    remedy != NULL ? "degraded" : "ok", "detail", detail);
+
+	json_array_append_new(
+	    json_object_get(answer, "checks"), advice_json_put(row, "remedy", remedy));
+	if (remedy != NULL && status_of(field_text(answer, "verdict", "?")) == 0)
+		json_object_set_new(answer, "verdict", json_string("degraded"));
+}
+
+/* Adds a row for each local redis.conf that is not known to survive a failover. */
+static void
+add_redis_files(json_t *answer)
+{
+	enum { ROWS_MAX = 4 }; /* for each verdict, because many servers may include one file */
+	int rows[REDIS_CONF_DUPLICATES + 1] = { 0 };
+	const json_t *file;
+	const char *text;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "redis_files"), i, file) {
+		enum redis_conf_verdict verdict =
+		    redis_conf_check(json_string_value(file) ?: "", &text);
+
+		if (verdict != REDIS_CONF_FINE && rows[verdict]++ < ROWS_MAX)
+			add_row(answer, "redis-include", text,
+			    verdict == REDIS_CONF_DUPLICATES ? REDIS_CONF_NEXT : NULL);
+	}
+}
+
 /*
- * Adds a failed check to the final reply if the saved nftables ruleset contains svipd's tables.
- * svipctl reads that file, because the daemon must not wait for a disk.
+ * Adds the checks of files to the final reply. svipctl reads those, because the daemon must not
+ * wait for a disk.
  */
 static void
-add_saved(json_t *answer)
+add_file_checks(json_t *answer)
 {
-	const char *file = field_true(answer, "running") ? NULL : check_saved_ruleset();
+	const char *ruleset;
 
-	if (file == NULL)
+	if (field_true(answer, "running"))
 		return;
-	json_array_append_new(json_object_get(answer, "checks"),
-	    advice_json_put(json_pack("{s:s, s:s, s:s+}", "name", "saved-ruleset", "verdict",
-	                        "degraded", "detail", file, SAVED_RULESET_TEXT),
-	        "remedy", SAVED_RULESET_NEXT));
-	if (status_of(field_text(answer, "verdict", "?")) == 0)
-		json_object_set_new(answer, "verdict", json_string("degraded"));
+	ruleset = check_saved_ruleset();
+	if (ruleset != NULL)
+		add_row(answer, "saved-ruleset", text_of("%s" SAVED_RULESET_TEXT, ruleset),
+		    SAVED_RULESET_NEXT);
+	add_redis_files(answer);
 }
 
 static bool
@@ -148,7 +181,7 @@ int
 check(const struct given *g)
 {
 	const struct wait w = {
-		.line = "check again", .progress = "check", .json = g->json, .each = add_saved
+		.line = "check again", .progress = "check", .json = g->json, .each = add_file_checks
 	};
 	json_t *answer = wait_for_end(g->socket, &w);
 	int status = UNKNOWN;

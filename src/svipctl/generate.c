@@ -350,6 +350,17 @@ is_port(const char *text)
 	return *rest == '\0' && port >= 1 && port <= UINT16_MAX;
 }
 
+/* `redis` is the master, or an element of the reply to SENTINEL REPLICAS. */
+static void
+check_includes(struct found *f, const char *name, const redisReply *redis)
+{
+	struct svip_addr a;
+
+	if (!is_down(redis) && look_up(f, generate_field(redis, "ip"), &a) == 0 &&
+	    generate_is_local(&a))
+		generate_includes_check(&f->sentinel, name, generate_field(redis, "runid"));
+}
+
 static void
 look_at_master(struct found *f, const struct given *g, const redisReply *master)
 {
@@ -376,6 +387,9 @@ look_at_master(struct found *f, const struct given *g, const redisReply *master)
 		add_replica(f, g, name, generate_field(r->element[i], "ip"),
 		    atoi(generate_field(r->element[i], "port")), !is_down(r->element[i]),
 		    classify_replica(r->element[i]));
+	check_includes(f, name, master);
+	for (size_t i = 0; i < r->elements; i++)
+		check_includes(f, name, r->element[i]);
 	unlisted = atol(generate_field(master, "num-slaves")) - (long)r->elements;
 	if (unlisted > 0)
 		add_unlisted(f, g, name, r, unlisted);

@@ -4,6 +4,7 @@
  *
  *   generate          asks a Sentinel what there is, and prints the file
  *   generate_masters  which masters svipd can follow
+ *   generate_includes whether the local redis.conf survives a failover
  *   generate_login    which masters take which password
  *   generate_tls      which server-name fits all certificates
  *   generate_check    refuses what svipd would reject
@@ -170,6 +171,11 @@ void generate_login_print(const struct generate_logins *, const struct given *);
 /* Like generate_login_print(), but for the keys inside the vip block of master i. */
 void generate_login_print_own(
     const struct generate_logins *, const struct given *, int i, const char *name);
+
+/* ---- generate_includes.c ---- */
+
+/* Checks the files of the local Redis with this run id, which Sentinel lists under this master. */
+void generate_includes_check(struct generate_conn *sentinel, const char *name, const char *run_id);
 
 /* ---- generate_masters.c ---- */
 

@@ -41,3 +41,26 @@ config_reply_number(const struct redisReply *r)
 
 	return config_value_number(length >= 0 && length < (int)sizeof(text) ? text : NULL);
 }
+
+bool
+config_reply_file(const struct redisReply *r, char *out, size_t size)
+{
+	static const char field[] = "config_file:";
+	struct span info, line;
+
+	if (!reply_span(r, &info))
+		return false;
+	while (reply_next(&info, '\n', &line)) {
+		size_t length;
+
+		if (!reply_begins(line, "config_file:/"))
+			continue;
+		length = line.len - strlen(field) - (line.at[line.len - 1] == '\r');
+		if (length >= size)
+			return false;
+		memcpy(out, line.at + strlen(field), length);
+		out[length] = '\0';
+		return true;
+	}
+	return false;
+}

@@ -6,6 +6,7 @@
 #ifndef WIRE_CONFIG_REPLY_H
 #define WIRE_CONFIG_REPLY_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 struct redisReply;
@@ -25,5 +26,11 @@ int config_reply_text(const struct redisReply *, char *out, size_t size);
 int config_value_number(const char *value);
 /* Returns the value in a reply as such a number. */
 int config_reply_number(const struct redisReply *);
+
+/*
+ * Copies the absolute path of the server's configuration file from a reply to INFO, without
+ * cleaning it. Returns false, and leaves `out` alone, if there is none or it does not fit.
+ */
+bool config_reply_file(const struct redisReply *, char *out, size_t size);
 
 #endif

@@ -1,0 +1,47 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""The warning of a redis.conf that includes a file with a user, which keeps Redis from starting after a failover."""
+
+import json
+import subprocess
+
+import pytest
+from cluster import program
+
+
+def generate(c, host):
+    argv = ["ip", "netns", "exec", c.hosts[host].ns, program("svipctl"), "config", "generate", "--sentinel", "10.77.0.11:26379"]
+    return subprocess.run(argv, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=30, check=True)
+
+
+def rows(c, host):
+    answer = json.loads(c.svipctl(host, "-j", "check", timeout=30).stdout)
+    return answer["verdict"], [row for row in answer["checks"] if row["name"] == "redis-include"]
+
+
+@pytest.mark.ci
+def test_generate_and_check_warn_of_an_included_user_until_the_runbook_is_followed(make_cluster, tmp_path):
+    users = tmp_path / "users.conf"
+    users.write_text("# the application\nuser app on >secret ~* &* +@all\n")
+    c = make_cluster(redis=f"include {users}\n")
+    c.wait_sentinels()
+    for host in ("h1", "h2"):  # the master and a replica
+        warning = f"{c.hosts[host].dir}/redis-6379.d/redis.conf includes {users}, whose line 2 defines a user"
+        made = generate(c, host)
+        assert made.stderr.count("defines a user") == 1 and warning in made.stderr and 'vip "mymaster"' in made.stdout
+        verdict, (row,) = rows(c, host)
+        assert verdict == row["verdict"] == "degraded" and warning in row["detail"] and "RUNBOOK.md" in row["remedy"]
+    assert generate(c, "client").stderr == ""
+
+    for host in c.nodes:
+        with c.redis(host) as redis:
+            redis.call("CONFIG", "REWRITE")
+    users.unlink()
+    (row,) = rows(c, "h3")[1]
+    assert row["verdict"] == "ok" and "not checked" in row["detail"] and "not checked" in generate(c, "h3").stderr
+    users.write_text("# the application\n")
+    assert rows(c, "h3")[1] == [] and generate(c, "h3").stderr == ""
+    c.kill_redis("h3")
+    c.start_redis("h3")
+    c.wait_replicas("h1")
+    with c.redis("h3") as redis:
+        assert "app" in redis.call("ACL", "USERS")

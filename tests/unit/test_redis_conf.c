@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* The search of a redis.conf's includes for lines that CONFIG REWRITE would duplicate. */
+#include "conf_temp.h"
+
+#include "svipctl/redis_conf.h"
+#include "util/text.h"
+
+#define USER "user app on >secret ~* +@all\n"
+
+/* In the text, "/DIR" stands for the test's directory. */
+static void
+write_file(const char *name, const char *text)
+{
+	char *expanded = temp_text(text);
+
+	temp_write(name, expanded, strlen(expanded), 0644);
+	free(expanded);
+}
+
+static void
+make_directory(const char *name)
+{
+	assert_int_equal(mkdir(temp_path(name), 0755), 0);
+}
+
+static void
+expect_verdict(const char *redis_conf, enum redis_conf_verdict expected, const char *part)
+{
+	char *wanted = temp_text(part);
+	enum redis_conf_verdict verdict;
+	const char *text;
+
+	write_file("redis.conf", redis_conf);
+	verdict = redis_conf_check(temp_path("redis.conf"), &text);
+	if (verdict != expected || strstr(text, wanted) == NULL || strstr(text, "secret") != NULL)
+		fail_msg("for:\n%s\nthe verdict is %d: %s", redis_conf, verdict, text);
+	free(wanted);
+}
+
+static void
+an_included_user_or_module_is_named_with_its_file_and_line(void **state)
+{
+	write_file("users.conf", "# users\n\n" USER);
+	expect_verdict("port 6379\ninclude /DIR/users.conf\n", REDIS_CONF_DUPLICATES,
+	    "/DIR/redis.conf includes /DIR/users.conf, whose line 3 defines a user. A failover");
+	write_file("modules.conf", "loadmodule /usr/lib/search.so\n");
+	expect_verdict("include /DIR/modules.conf\ninclude /DIR/users.conf", REDIS_CONF_DUPLICATES,
+	    "/DIR/modules.conf, whose line 1 loads a module (the first of 2 such lines)");
+}
+
+static void
+such_lines_are_fine_in_the_main_file_and_in_comments(void **state)
+{
+	write_file("other.conf",
+	    "#" USER
+	    "  # loadmodule a.so\nmasteruser app\naclfile /etc/users.acl\nusers 1\nuser\n");
+	expect_verdict(
+	    USER "include /DIR/other.conf\n" USER "loadmodule a.so\n", REDIS_CONF_FINE, "");
+	write_file("users.conf", USER);
+	expect_verdict(
+	    "# include /DIR/users.conf\n\t#include /DIR/users.conf\n", REDIS_CONF_FINE, "");
+}
+
+static void
+case_blanks_and_quotes_are_read_as_redis_reads_them(void **state)
+{
+	static const char *const includes[] = { "INCLUDE \"/DIR/it's a.conf\"\r\n",
+		" \tInclude\t'/DIR/it\\'s a.conf'  ", "\"include\" \"/DIR/it\\'s\\x20a.conf\"\n",
+		"include /DIR/it\"'s a.conf\"\n" };
+	static const char *const lines[] = { "USER app on\r\n", "\t user\tapp",
+		"'user' \"app\" on\n", "LoadModule \"/a b.so\"\n" };
+
+	for (size_t i = 0; i < sizeof(includes) / sizeof(includes[0]); i++) {
+		write_file("it's a.conf", lines[i]);
+		expect_verdict(includes[i], REDIS_CONF_DUPLICATES, "it's a.conf, whose line 1");
+	}
+	expect_verdict("include \"/DIR/cut\\", REDIS_CONF_INCOMPLETE, "No such file");
+}
+
+static void
+nested_includes_and_wildcards_are_followed(void **state)
+{
+	make_directory("conf.d");
+	write_file("conf.d/a.conf", "maxmemory 1gb\n");
+	write_file("conf.d/b.conf.old", USER);
+	expect_verdict(
+	    "include /DIR/conf.d/*.conf\ninclude /DIR/none.d/*.conf\n", REDIS_CONF_FINE, "");
+	write_file("conf.d/b.conf", "include /DIR/conf.d/[b].conf.ol?\n");
+	expect_verdict("include /DIR/conf.d/*.conf\n", REDIS_CONF_DUPLICATES, "conf.d/b.conf.old,");
+}
+
+static void
+a_relative_path_starts_at_the_last_dir_line(void **state)
+{
+	make_directory("data[1]");
+	make_directory("data[1]/sub");
+	write_file("data[1]/sub/local.conf", USER);
+	write_file("local.conf", "");
+	write_file("dir.conf", "dir /DIR/data[1]\n");
+	expect_verdict("include /DIR/dir.conf\ndir sub\ninclude local.conf\n",
+	    REDIS_CONF_DUPLICATES, "/DIR/data[1]/sub/local.conf");
+	expect_verdict(
+	    "dir /DIR/data[1]\ninclude sub/*.conf\n", REDIS_CONF_DUPLICATES, "sub/local");
+	expect_verdict("dir /DIR/data[1]\ninclude *.conf\n", REDIS_CONF_FINE, "");
+	expect_verdict("include local.conf\ndir /DIR/data[1]/sub\n", REDIS_CONF_FINE, "");
+}
+
+static void
+without_a_dir_line_the_usual_directories_are_tried(void **state)
+{
+	write_file("users.conf", USER);
+	expect_verdict("dir ./\ninclude users.conf\n", REDIS_CONF_DUPLICATES, "users.conf, whose");
+	expect_verdict("include ./DIR/users.conf\n", REDIS_CONF_DUPLICATES, "users.conf, whose");
+	expect_verdict("include elsewhere.conf\n", REDIS_CONF_INCOMPLETE, "elsewhere.conf");
+	expect_verdict(
+	    "include elsewhere/*.conf\n", REDIS_CONF_INCOMPLETE, "has started is unknown");
+}
+
+static void
+what_cannot_be_read_is_not_called_fine(void **state)
+{
+	const char *text;
+
+	assert_int_equal(redis_conf_check(temp_path("gone.conf"), &text), REDIS_CONF_UNREADABLE);
+	assert_non_null(strstr(text, "gone.conf: No such file"));
+	assert_int_equal(mkfifo(temp_path("pipe"), 0600), 0);
+	expect_verdict("include /DIR/pipe\n", REDIS_CONF_INCOMPLETE, "not a regular file");
+	assert_int_equal(symlink("circle", temp_path("circle")), 0);
+	expect_verdict("include /DIR/circle/*.conf\n", REDIS_CONF_INCOMPLETE, "cannot be listed");
+	expect_verdict("include \"/DIR/\\x1b\"\n", REDIS_CONF_INCOMPLETE, "/DIR/?: No such file");
+	write_file("users.conf", USER);
+	expect_verdict(
+	    "include /DIR/gone.conf\ninclude /DIR/users.conf\n", REDIS_CONF_DUPLICATES, "");
+}
+
+static void
+a_loop_of_includes_ends(void **state)
+{
+	write_file("loop.conf", "include /DIR/loop.conf\ninclude /DIR/loop.con?\n");
+	expect_verdict("include /DIR/loop.conf\n", REDIS_CONF_INCOMPLETE, "form a loop");
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(an_included_user_or_module_is_named_with_its_file_and_line),
+		cmocka_unit_test(such_lines_are_fine_in_the_main_file_and_in_comments),
+		cmocka_unit_test(case_blanks_and_quotes_are_read_as_redis_reads_them),
+		cmocka_unit_test(nested_includes_and_wildcards_are_followed),
+		cmocka_unit_test(a_relative_path_starts_at_the_last_dir_line),
+		cmocka_unit_test(without_a_dir_line_the_usual_directories_are_tried),
+		cmocka_unit_test(what_cannot_be_read_is_not_called_fine),
+		cmocka_unit_test(a_loop_of_includes_ends),
+	};
+
+	return cmocka_run_group_tests(tests, temp_make, temp_remove);
+}
