@@ -13,7 +13,7 @@ groups:
           severity: critical
         annotations:
           summary: "No node holds the addresses of {{ $labels.vip }}"
-          description: "Clients cannot reach this Redis. Run on any node: svipctl why {{ $labels.vip }}"
+          description: "Clients cannot reach this Redis. Run on any node: svipctl status {{ $labels.vip }}"
           runbook_url: "RUNBOOK.md#svipdnoholder"
       - alert: SvipdAllDown
         # SvipdNoHolder cannot fire without any series. The second half of the expression covers targets that service discovery has dropped.
@@ -32,7 +32,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $value }} nodes hold the addresses of {{ $labels.vip }}"
-          description: "Split brain. LIMITS.md lists the possible causes. Run on each node: svipctl status {{ $labels.vip }}"
+          description: "Split brain. LIMITS.md lists the possible causes. To see which host is the master, run: svipctl sentinels"
           runbook_url: "RUNBOOK.md#svipdtwoholders"
       - alert: SvipdHostDown
         # One alert for a dead host: the rules below leave out its symptoms. A node that is cut off sees all others as
@@ -52,7 +52,7 @@ groups:
         for: 2m
         annotations:
           summary: "{{ $labels.instance }} reports a problem: {{ $labels.cause }}"
-          description: "For the next step, run on that node: svipctl why"
+          description: "For the next step, run on that node: svipctl status"
           runbook_url: "RUNBOOK.md#svipdcause"
       - alert: SvipdDown
         expr: up{job="svipd"} == 0 unless on (job, instance) (last_over_time(svipd_build_info[1w]) and on (job, node) label_replace(svipd_peer_host_down == 1, "node", "$1", "peer", "(.*)"))
@@ -79,7 +79,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} holds {{ $labels.vip }} by consent: no failover is possible"
-          description: "No majority of the Sentinels confirms the master. Clients are served until any node fails. Run on that node: svipctl why {{ $labels.vip }}"
+          description: "No majority of the Sentinels confirms the master. Clients are served until any node fails. Run on that node: svipctl sentinels"
           runbook_url: "RUNBOOK.md#svipdheldbyconsent"
       - alert: SvipdFailoverNotReady
         expr: min by (job, vip) (svipd_vip_failover_ready) == 0 unless on (job) svipd_peer_host_down == 1
@@ -106,7 +106,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} cannot reach the Sentinel {{ $labels.sentinel }}"
-          description: "If another Sentinel fails, the majority may be lost."
+          description: "If another Sentinel fails, the majority may be lost. Run on that node: svipctl sentinels"
           runbook_url: "RUNBOOK.md#svipdsentineldown"
       - alert: SvipdPeerSilent
         expr: (svipd_peer_up == 0 or svipd_peer_two_way == 0) unless (svipd_peer_host_down == 1 unless on (job, peer) label_replace(svipd_build_info, "peer", "$1", "node", "(.*)"))
@@ -176,7 +176,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} receives heartbeats that fail authentication"
-          description: "A node has a different key, or heartbeats are being forged."
+          description: "A node has a different key, or heartbeats are being forged. Run on that node: svipctl status"
           runbook_url: "RUNBOOK.md#svipdbadkey"
       - alert: SvipdNotifyFails
         expr: increase(svipd_notify_runs_total{result!="done"}[15m]) > 0
@@ -211,5 +211,5 @@ groups:
           severity: info
         annotations:
           summary: "{{ $labels.instance }} is in observe mode and acquires no addresses"
-          description: "On that node, remove `observe` from svipd.conf, and restart svipd"
+          description: "To end the dry run, follow \"The cutover by hand\" in MIGRATE.md"
           runbook_url: "RUNBOOK.md#svipdobserve"

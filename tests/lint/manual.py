@@ -168,11 +168,20 @@ def the_rates_and_exceptions_of_the_search_match_the_source() -> Iterator[str]:
     yield from differences("RULES.md: the table of exceptions", find(r"^\| `([a-z-]+)` \| `", text), find(r'"([a-z-]+)"', read(search / "exceptions.def")))
 
 
+def each_alert_names_the_first_command_of_its_runbook_entry() -> Iterator[str]:
+    command = re.compile(r"svipctl((?: --cluster)? [a-z]+)")
+    for alert, description in re.findall(r"- alert: (\w+).*?description: ([^\n]+)", read(TOP / "doc/alerts.yml"), re.S):
+        named, first = command.search(description), command.search(section("RUNBOOK.md", alert))
+        if (named and named[0]) != (first and first[0]):
+            yield f"{alert}: alerts.yml names {named and named[0]}, but RUNBOOK.md begins with {first and first[0]}"
+
+
 def main() -> int:
     checks = (links_lead_to_files_and_headings, sections_that_are_cited_by_name_exist, procedures_that_advice_names_exist,
               every_page_is_installed_and_linked_from_the_readme,
               the_lists_of_keys_match_the_source, the_tables_of_codes_match_the_source, the_table_of_metrics_matches_the_source,
-              the_fields_and_steps_of_the_status_are_listed, the_rates_and_exceptions_of_the_search_match_the_source)
+              the_fields_and_steps_of_the_status_are_listed, the_rates_and_exceptions_of_the_search_match_the_source,
+              each_alert_names_the_first_command_of_its_runbook_entry)
     if Path("config.status").exists():
         checks += (links_work_in_the_installed_manual,)
     status = 0

@@ -50,7 +50,7 @@ tests:
           - exp_labels: { severity: critical, job: svipd, vip: a }
             exp_annotations:
               summary: "No node holds the addresses of a"
-              description: "Clients cannot reach this Redis. Run on any node: svipctl why a"
+              description: "Clients cannot reach this Redis. Run on any node: svipctl status a"
               runbook_url: "RUNBOOK.md#svipdnoholder"
   - name: all hosts are off, and later they are no targets any more
     interval: 15s
@@ -86,7 +86,7 @@ tests:
           - exp_labels: { severity: warning, job: svipd, instance: h1, cause: redis-password }
             exp_annotations:
               summary: "h1 reports a problem: redis-password"
-              description: "For the next step, run on that node: svipctl why"
+              description: "For the next step, run on that node: svipctl status"
               runbook_url: "RUNBOOK.md#svipdcause"
   - name: a dead host is one alert
     interval: 15s
@@ -153,7 +153,7 @@ tests:
           - exp_labels: { severity: critical, job: svipd, vip: a }
             exp_annotations:
               summary: "2 nodes hold the addresses of a"
-              description: "Split brain. LIMITS.md lists the possible causes. Run on each node: svipctl status a"
+              description: "Split brain. LIMITS.md lists the possible causes. To see which host is the master, run: svipctl sentinels"
               runbook_url: "RUNBOOK.md#svipdtwoholders"
   - name: everything else that can be wrong
     interval: 15s
