@@ -273,7 +273,8 @@ struct handover {
 	/* The state of one attempt. It is cleared when the handover tries again. */
 	struct handover_attempt {
 		svip_ms at;               /* when the attempt begins */
-		svip_ms surveyed;         /* when its queries began; 0: not yet */
+		bool limits_run;          /* its time limits have started, and are not suspended */
+		svip_ms surveyed;         /* when they last started: with its queries, or later */
 		unsigned asked, answered; /* bit sets of enum handover_action */
 		uint32_t tried;           /* bit for each Sentinel that can't be asked any more */
 		/* Waiting for its turn or the best moment (moment.h), and still querying. */

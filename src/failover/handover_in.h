@@ -42,6 +42,16 @@ unsigned handover_ask(struct handover *, unsigned actions);
 void handover_forget(struct handover *, unsigned actions); /* allows requesting these again */
 void handover_drop_sentinel(struct handover *);            /* gives up on the chosen Sentinel */
 
+/*
+ * Keeps the wait until the next check from counting against the attempt's time limits: that check
+ * starts them afresh.
+ */
+static inline void
+handover_suspend_limits(struct handover *h)
+{
+	h->attempt.limits_run = false;
+}
+
 static inline bool
 handover_answered(const struct handover *h, unsigned actions)
 {

@@ -114,7 +114,7 @@ handover_awaits_moment(struct handover *h, const struct handover_facts *f, struc
 		h->attempt.sleeps = true;
 	} else {
 		h->attempt.waits = true;
-		h->attempt.surveyed = 0;
+		handover_suspend_limits(h);
 	}
 	return true;
 }
