@@ -125,6 +125,33 @@ enum handover_mode {
 	HANDOVER_DEAD_FORCED, /* a replica that lacks data may do: see handover_plan() */
 };
 
+/*
+ * What each combination of kind and mode does. An automatic failover is never forced.
+ *
+ *   kind      mode         when                                  target         retries  loss
+ *   OPERATOR  LOSSLESS     by default                            catches up     no       FAILED
+ *             FORCED       with --force                          may lag        no       DONE
+ *             DEAD         Redis has lost data in a restart      has the data   no       DONE
+ *             DEAD_FORCED  --force, and lost data or no answer   best left      no       DONE
+ *   STOPPING  LOSSLESS     at first                              catches up     yes      FAILED
+ *             FORCED       time is up, or Redis cannot pause     may lag (1)    no       FAILED
+ *             DEAD         Redis has lost data in a restart      has the data   yes      FAILED
+ *             DEAD_FORCED  forced, and lost data or no answer    best left (1)  no       FAILED
+ *   AUTO      LOSSLESS     trigger_master_lives()                catches up     no (2)   FAILED
+ *             DEAD         any other trigger                     has the data   no (2)   DONE
+ *
+ *   target   What the new master must have. One that "has the data" may lack what max-data-loss
+ *            allows. handover_plan() has the rules.
+ *   retries  Whether a failed attempt is repeated, as long as Sentinel cannot act on it any more.
+ *   loss     The last step if the master has moved, but acknowledged writes may be lost.
+ *
+ *   (1) With auto-failover, only a replica that is in sync will do.
+ *   (2) trigger.c decides whether to start another failover.
+ *
+ * A stop takes over a running handover of a live local master, and keeps its mode.
+ * handover_check.c lists the checks that depend on the mode.
+ */
+
 /* The situation now. */
 struct handover_facts {
 	/* The master that is to be replaced, on this node or another. */
