@@ -187,8 +187,8 @@ put_hands(json_t *j, const struct report *r, int instance)
 		if (s->released[i] > 0)
 			put_int(released, core_reason_word((enum core_reason)i), s->released[i]);
 	}
-	put_int(j, "announcements", s->announcements);
-	put_int(j, "announcement_errors", s->announcement_errors);
+	put_int(j, "announcements", s->snapshot.announcements);
+	put_int(j, "announcement_errors", s->snapshot.announcement_errors);
 	put_int(j, "conflicts", s->conflicts);
 	put(j, "conflict_ms", s->conflicts > 0 ? age(r, s->conflict_at) : json_null());
 	put_text(j, "conflict", s->errors->conflict);
@@ -254,7 +254,7 @@ put_auto_failover(json_t *j, const struct report *r, int instance)
 	        ? json_integer((json_int_t)(log->sample[log->n - 1].offset & INT64_MAX))
 	        : json_null());
 	put_bool(j, "restart_risk",
-	    slot->auto_failover.no_aof && !r->set->auto_failover && r->set->n_nodes > 1);
+	    slot->snapshot.no_aof && !r->set->auto_failover && r->set->n_nodes > 1);
 }
 
 static void

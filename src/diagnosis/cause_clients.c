@@ -160,7 +160,7 @@ cause_clients(struct cause *c)
 	        : answers[v.word].next);
 	if (v.word == CLIENTS_REFUSED)
 		listen_there(c);
-	else if (c->slot->network.other[0] != '\0' &&
+	else if (c->slot->snapshot.network.other[0] != '\0' &&
 	         (v.word == CLIENTS_SILENT || v.word == CLIENTS_UNREACHABLE))
 		cause_interface_next(c);
 	else if (v.word == CLIENTS_SILENT && proxy == 0)

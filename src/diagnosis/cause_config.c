@@ -24,13 +24,13 @@ cause_interface_next(struct cause *c)
 {
 	return cause_next(c,
 	    "in svipd.conf, vip \"%s\": interface = \"%s\"; then: «svipctl reload»", c->conf->name,
-	    markup_escape(c->slot->network.other));
+	    markup_escape(c->slot->snapshot.network.other));
 }
 
 bool
 cause_wrong_interface(struct cause *c)
 {
-	const struct vip_network *n = &c->slot->network;
+	const struct vip_network *n = &c->slot->snapshot.network;
 
 	if (n->other[0] == '\0')
 		return false;

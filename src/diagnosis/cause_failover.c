@@ -53,9 +53,9 @@ bool
 cause_stopping(struct cause *c)
 {
 	enum { USUAL_MS = 3000 }; /* a stop may wait so long when all is well */
-	svip_ms waited = c->report->now - c->slot->stop_began;
+	svip_ms waited = c->report->now - c->slot->snapshot.stop_began;
 
-	if (c->slot->stop_began == 0 || waited < USUAL_MS)
+	if (c->slot->snapshot.stop_began == 0 || waited < USUAL_MS)
 		return false;
 	cause_next(c,
 	    "make a replica ready now, or start svipd again once it has stopped. To see the obstacle: «svipctl handover %s progress»",

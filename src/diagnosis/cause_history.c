@@ -104,8 +104,8 @@ cause_has_lost_writes(const struct report *r, int instance, int node)
 	struct report_past past;
 
 	/* A Redis whose lag is known has already copied the present master. */
-	if (r->slot[instance].behind_ms[node] >= 0 || node == cause_master_node(r, instance) ||
-	    !out_of_reach)
+	if (r->slot[instance].snapshot.behind_ms[node] >= 0 ||
+	    node == cause_master_node(r, instance) || !out_of_reach)
 		return false;
 	past = past_of(r, instance);
 	return svip_addr_same(&past.lost_on, &r->set->node[node]);

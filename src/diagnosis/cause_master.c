@@ -319,7 +319,7 @@ cause_replica_stranded(struct cause *c)
 	cause_next(c, "%s", discard_step(c, DISCARD_FOLLOW, "point it at the master"));
 	return cause_say(c,
 	    "%s: the local Redis still follows a former master, %s, and svipd may not point it at %s, because %s",
-	    c->conf->name, c->slot->upstream.text, text_host(named.master), why);
+	    c->conf->name, c->slot->snapshot.upstream.text, text_host(named.master), why);
 }
 
 /*
@@ -329,7 +329,7 @@ cause_replica_stranded(struct cause *c)
 bool
 cause_replica_upstream(struct cause *c)
 {
-	const struct reply_upstream *follows = &c->slot->upstream;
+	const struct reply_upstream *follows = &c->slot->snapshot.upstream;
 	struct master_view named;
 	struct svip_addr a;
 	bool follows_other, missing;

@@ -156,7 +156,9 @@ cause_redis_replica(struct cause *c)
 	    "%s: %s: the local Redis, %s, is a replica, although the Sentinels report it as master%s",
 	    c->conf->name, holds ? "clients can't write (READONLY)" : "no node can hold the VIP",
 	    text_host(&c->conf->redis),
-	    c->slot->upstream.id != 0 ? text_of("; it follows %s", c->slot->upstream.text) : "");
+	    c->slot->snapshot.upstream.id != 0
+	        ? text_of("; it follows %s", c->slot->snapshot.upstream.text)
+	        : "");
 }
 
 /* ---- the interface and the addresses ---- */
@@ -184,7 +186,7 @@ cause_no_interface(struct cause *c)
 bool
 cause_ipv6(struct cause *c)
 {
-	const char *device = c->slot->network.device;
+	const char *device = c->slot->snapshot.network.device;
 	const char *interface = device[0] != '\0' ? device : c->conf->interface;
 	struct node_report own =
 	    node_report_of(c->core, c->slot, c->index, c->core->conf.self, c->report->now);

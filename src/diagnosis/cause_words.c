@@ -218,5 +218,5 @@ report_auto_failover_paused(const struct report *r)
 {
 	int first = core_after(r->core, -1);
 
-	return r->set->auto_failover && first != -1 && r->slot[first].auto_failover.paused;
+	return r->set->auto_failover && first != -1 && r->slot[first].snapshot.auto_failover_paused;
 }

@@ -99,12 +99,12 @@ put_arp(struct table *t, const struct report *r)
 	CORE_EACH(i, r->core) {
 		const struct slot *slot = &r->slot[i];
 
-		if (slot->deaf == 0)
+		if (slot->snapshot.deaf == 0)
 			continue;
 		put(t, "arp", MISSING,
 		    "set it to 1, and also check net.ipv4.conf.all.arp_ignore: the larger value applies",
 		    "ARP requests for virtual addresses on %s are not answered: net.ipv4.conf.%s.arp_ignore is %d",
-		    slot->conf->interface, slot->network.device, slot->deaf);
+		    slot->conf->interface, slot->snapshot.network.device, slot->snapshot.deaf);
 		return;
 	}
 }
@@ -323,7 +323,7 @@ static void
 put_rewrite(struct table *t, const struct report *r)
 {
 	CORE_EACH(i, r->core) {
-		if (!r->slot[i].rewrite_failed)
+		if (!r->slot[i].snapshot.rewrite_failed)
 			continue;
 		put(t, "config-rewrite", DEGRADED,
 		    "let Redis write ‹redis›.conf and its directory, and run «CONFIG REWRITE»; a restart of svipd then clears this warning",

@@ -119,9 +119,9 @@ routes_at_risk(const struct settings *set, struct routes_at_risk found[ROUTES_AT
 bool
 cause_route(struct cause *c)
 {
-	int error = c->slot->route_error;
+	int error = c->slot->snapshot.route_error;
 
-	if (error == 0 || c->slot->route >= c->conf->n_routes)
+	if (error == 0 || c->slot->snapshot.route >= c->conf->n_routes)
 		return false;
 	c->local = true;
 	cause_next(c, "%s",
@@ -131,5 +131,5 @@ cause_route(struct cause *c)
 	        ? "bring up its interface, or correct dev in the route"
 	        : "correct the route in svipd.conf: src must be an address of this host, and via a neighbour");
 	return cause_say(c, "%s: the route \"%s\" can't be added: %s", c->conf->name,
-	    route_text(&c->conf->route[c->slot->route]), strerror(error));
+	    route_text(&c->conf->route[c->slot->snapshot.route]), strerror(error));
 }

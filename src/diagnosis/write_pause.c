@@ -19,7 +19,7 @@ static struct pauses
 pauses_of(const struct report *r, int instance)
 {
 	const struct slot *slot = &r->slot[instance];
-	struct pauses p = { .handover = slot->handover_pause_until };
+	struct pauses p = { .handover = slot->snapshot.handover_pause_until };
 
 	if (r->set->hold_writes && slot->errors->writes_error[0] == '\0') {
 		p.guard = slot->protect.until;

@@ -58,9 +58,6 @@ struct auto_failover {
 	/* auto_failover_report() has reported that clients cannot reach the master on this node. */
 	bool reported;
 	bool vip_never_reached; /* this node's probes have never reached the held VIP */
-	/* Set only in a snapshot (ipc.h): */
-	bool paused; /* by an operator, for all instances */
-	bool no_aof; /* the local Redis has no append-only file, so a crash loses writes */
 };
 
 /* The last restart of the local Redis (protect/restart_check.c). */
@@ -133,6 +130,30 @@ slot_errors_any(const struct slot_errors *t)
 
 	return bytes[0] != '\0' || memcmp(bytes, bytes + 1, sizeof(*t) - 1) != 0;
 }
+
+/*
+ * What svipd/snapshot.c collects from other modules when it copies a slot for the control process
+ * (ipc.h). In the main process's own slots, all of it is zero.
+ */
+struct slot_snapshot {
+	bool handover_runs;
+	svip_ms stop_began;  /* when a stop began whose handover has not got under way; else 0 */
+	bool rewrite_failed; /* as redis_server_rewrite_failed() */
+	struct reply_upstream upstream;    /* as redis_server_upstream() */
+	svip_ms behind_ms[SVIP_NODES_MAX]; /* the lag of each node's replica; -1 if unknown */
+	/*
+	 * When the handover's CLIENT PAUSE, which Redis has confirmed, expires; 0 if there is none.
+	 */
+	svip_ms handover_pause_until;
+	uint64_t announcements, announcement_errors;
+	/* The errno and the index of a route that cannot be added (vip_route_error()). */
+	int route_error, route;
+	struct vip_network network;
+	/* The interface's arp_ignore if that suppresses ARP replies for a VIP, and otherwise 0. */
+	int deaf;
+	bool auto_failover_paused; /* by an operator, for all instances */
+	bool no_aof; /* the local Redis has no append-only file, so a crash loses writes */
+};
 
 struct slot {
 	const struct set_instance *conf; /* in the active settings */
@@ -211,22 +232,7 @@ struct slot {
 	/* The running handover or else the last one; NULL if there has been none. */
 	const struct handover *handover;
 	struct clients clients;
-	/* From here to `deaf`, set only in a snapshot (ipc.h): */
-	bool handover_runs;
-	svip_ms stop_began;  /* when a stop began whose handover has not got under way; else 0 */
-	bool rewrite_failed; /* as redis_server_rewrite_failed() */
-	struct reply_upstream upstream;    /* as redis_server_upstream() */
-	svip_ms behind_ms[SVIP_NODES_MAX]; /* the lag of each node's replica; -1 if unknown */
-	/*
-	 * When the handover's CLIENT PAUSE, which Redis has confirmed, expires; 0 if there is none.
-	 */
-	svip_ms handover_pause_until;
-	uint64_t announcements, announcement_errors;
-	/* The errno and the index of a route that cannot be added (vip_route_error()). */
-	int route_error, route;
-	struct vip_network network;
-	/* The interface's arp_ignore if that suppresses ARP replies for a VIP, and otherwise 0. */
-	int deaf;
+	struct slot_snapshot snapshot;
 	struct log_limit named_limit, conflict_limit, lost_limit, fault_limit;
 };
 

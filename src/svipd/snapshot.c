@@ -111,13 +111,14 @@ copy_lags(int instance, struct slot *slot)
 	static struct member_list all;
 
 	for (int p = 0; p < SVIP_NODES_MAX; p++)
-		slot->behind_ms[p] = -1;
+		slot->snapshot.behind_ms[p] = -1;
 	if (slot->readiness.epoch != slot->epochs.current ||
 	    !readiness_watch_members(instance, &all))
 		return;
 	for (int k = 0; k < all.n; k++) {
 		if (all.replica[k].row.node != -1)
-			slot->behind_ms[all.replica[k].row.node] = all.replica[k].behind_ms;
+			slot->snapshot.behind_ms[all.replica[k].row.node] =
+			    all.replica[k].behind_ms;
 	}
 }
 
@@ -128,10 +129,10 @@ copy_network(int instance, struct slot *slot)
 	const struct context *d = context_get();
 	int used = d->set->client_check ? clients_use_interface(&d->core, &slot->clients) : -1;
 
-	slot->network = vip_network(instance);
-	slot->network.apart &= used == 0;
+	slot->snapshot.network = vip_network(instance);
+	slot->snapshot.network.apart &= used == 0;
 	if (used == 1)
-		slot->network.other[0] = '\0';
+		slot->snapshot.network.other[0] = '\0';
 }
 
 /*
@@ -153,20 +154,20 @@ copy_instance(const struct context *d, struct snapshot *to, int instance)
 		to->errors[instance] = d->errors[instance];
 		slot.errors = &to->errors[instance];
 	}
-	announcer_count(instance, &slot.announcements, &slot.announcement_errors);
-	slot.handover_runs = slot.handover != NULL && !handover_ended(slot.handover);
-	slot.handover_pause_until = pause_until(slot.handover);
-	if (slot.handover_runs && slot.handover->opt.kind == HANDOVER_STOPPING &&
+	announcer_count(instance, &slot.snapshot.announcements, &slot.snapshot.announcement_errors);
+	slot.snapshot.handover_runs = slot.handover != NULL && !handover_ended(slot.handover);
+	slot.snapshot.handover_pause_until = pause_until(slot.handover);
+	if (slot.snapshot.handover_runs && slot.handover->opt.kind == HANDOVER_STOPPING &&
 	    slot.handover->step < HANDOVER_ASKED)
-		slot.stop_began = slot.handover->began;
-	slot.rewrite_failed = redis_server_rewrite_failed(d->redis, instance);
-	slot.upstream = redis_server_upstream(d->redis, instance);
+		slot.snapshot.stop_began = slot.handover->began;
+	slot.snapshot.rewrite_failed = redis_server_rewrite_failed(d->redis, instance);
+	slot.snapshot.upstream = redis_server_upstream(d->redis, instance);
 	copy_lags(instance, &slot);
-	slot.auto_failover.paused = permit_paused();
-	slot.auto_failover.no_aof = redis_server_volatile(d->redis, instance);
+	slot.snapshot.auto_failover_paused = permit_paused();
+	slot.snapshot.no_aof = redis_server_volatile(d->redis, instance);
 	copy_network(instance, &slot);
-	slot.deaf = vip_deaf(instance);
-	slot.route_error = vip_route_error(instance, &slot.route);
+	slot.snapshot.deaf = vip_deaf(instance);
+	slot.snapshot.route_error = vip_route_error(instance, &slot.snapshot.route);
 	to->slot[instance] = slot;
 }
 
