@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Reads and changes Redis' settings, and keeps what the replies show. Must not choose a value
+ * itself.
+ */
+#include "redis_server_in.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "wire/config_reply.h"
+#include "wire/hiredis_codec.h"
+#include "wire/readiness_reply.h"
+
+enum { SETTING_MAX = 256 }; /* a longer value counts as unknown */
+
+/* ---- whether CONFIG works ---- */
+
+static enum redis_server_result
+config_result(const struct redisReply *reply)
+{
+	if (reply == NULL)
+		return CONFIG_NO_ANSWER;
+	if (reply->type != REDIS_REPLY_ERROR)
+		return CONFIG_DONE;
+	if (readiness_reply_unknown_command(reply))
+		return CONFIG_RENAMED;
+	if (replication_reply_forbidden(reply))
+		return CONFIG_DENIED;
+	return strncmp(reply->str, "ERR", 3) == 0 ? CONFIG_FAILED : CONFIG_NO_ANSWER;
+}
+
+void
+redis_server_note_config_access(struct link *l, const struct redisReply *reply)
+{
+	enum redis_server_result result = config_result(reply);
+
+	if (result == CONFIG_DENIED || result == CONFIG_RENAMED)
+		l->config_access = result;
+}
+
+enum redis_server_result
+redis_server_config_access(const struct redis_server *set, int instance)
+{
+	return set->link[instance].config_access;
+}
+
+void
+redis_server_note_rewrite(struct link *l, const struct redisReply *reply)
+{
+	if (config_result(reply) != CONFIG_NO_ANSWER)
+		l->rewrite_failed = config_result(reply) == CONFIG_FAILED;
+}
+
+bool
+redis_server_rewrite_failed(const struct redis_server *set, int instance)
+{
+	return set->link[instance].rewrite_failed;
+}
+
+/* ---- replica-priority ---- */
+
+/* Handles a reply to CONFIG. `tag` is the caller's callback. */
+static void
+on_config(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct link *l = ((struct rkeep *)ctx)->ctx;
+	enum redis_server_result result = config_result(reply);
+	char text[REPLY_TEXT_MAX] = "";
+
+	redis_server_note_config_access(l, reply);
+	if (reply != NULL && result != CONFIG_DONE)
+		reply_text(reply, REPLY_ERROR, text);
+	((redis_server_configured *)(uintptr_t)tag)(
+	    l->instance, result, config_reply_number(reply), text);
+}
+
+int
+redis_server_get_priority(struct redis_server *set, int instance, redis_server_configured *told)
+{
+	return rconn_ask(set->link[instance].keep.conn,
+	    RCONN_WORDS("CONFIG", "GET", "replica-priority"), on_config, (uintptr_t)told);
+}
+
+int
+redis_server_set_priority(
+    struct redis_server *set, int instance, int priority, redis_server_configured *told)
+{
+	char number[16];
+
+	snprintf(number, sizeof(number), "%d", priority);
+	return rconn_ask(set->link[instance].keep.conn,
+	    RCONN_WORDS("CONFIG", "SET", "replica-priority", number), on_config, (uintptr_t)told);
+}
+
+static void
+on_rewritten(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	redis_server_note_rewrite(((struct rkeep *)ctx)->ctx, reply);
+	on_config(ctx, tag, reply, asked);
+}
+
+int
+redis_server_rewrite(struct redis_server *set, int instance, redis_server_configured *told)
+{
+	return rconn_ask(set->link[instance].keep.conn, RCONN_WORDS("CONFIG", "REWRITE"),
+	    on_rewritten, (uintptr_t)told);
+}
+
+/* ---- other settings ---- */
+
+/* Handles the reply to CONFIG GET. `tag` is the caller's callback. */
+static void
+on_setting(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct link *l = ((struct rkeep *)ctx)->ctx;
+	char value[SETTING_MAX];
+	int length = config_reply_text(reply, value, sizeof(value));
+
+	((redis_server_setting *)(uintptr_t)tag)(
+	    l->instance, length >= 0 && length < SETTING_MAX ? value : NULL);
+}
+
+int
+redis_server_get_setting(
+    struct redis_server *set, int instance, const char *name, redis_server_setting *told)
+{
+	return rconn_command(set->link[instance].keep.conn, RCONN_WORDS("CONFIG", "GET", name),
+	    on_setting, (uintptr_t)told);
+}
+
+static void
+on_min_replicas(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct link *l = ((struct rkeep *)ctx)->ctx;
+
+	l->min_replicas = config_reply_number(reply);
+}
+
+int
+redis_server_read_min_replicas(struct link *l)
+{
+	return rconn_command(l->keep.conn, RCONN_WORDS("CONFIG", "GET", "min-replicas-to-write"),
+	    on_min_replicas, 0);
+}

@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Asks Redis for its role and its INFO, and reports the replies. Must not act on a reply. */
+#include "redis_server_in.h"
+
+#include <string.h>
+
+#include "os/clock.h"
+#include "wire/hiredis_codec.h"
+
+enum {
+	LOG_EVERY_MS = 10000,
+	/* A Redis without AOF is checked once in this many polls for whether it has one now. */
+	AOF_POLLS = 10,
+	/* The most ROLE commands that may be pending on one connection. */
+	ROLES_OUT_MAX = 4,
+};
+
+/* ---- ROLE ---- */
+
+/* Only a reply counts as connected, because a Redis that rejects svipd also accepts connections. */
+void
+redis_server_log_state(struct link *l, bool up, const char *word, const char *error)
+{
+	if (l->said && l->said_up == up)
+		return;
+	if (!up && !log_allowed(&l->limit, LOG_EVERY_MS)) /* rate-limit a flapping connection */
+		return;
+	l->said = true;
+	l->said_up = up;
+	if (up)
+		log_info("redis %s: connected", svip_host_shown(&l->host));
+	else
+		log_warning("redis %s: %s: %s", svip_host_shown(&l->host), word, error);
+}
+
+/*
+ * Handles INFO persistence. A Redis that is loading refuses clients, but ROLE may already say
+ * master. An error tells nothing, so the next ROLE comes with this question again.
+ */
+static void
+on_loading(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct link *l = ((struct rkeep *)ctx)->ctx;
+
+	if (reply == NULL)
+		return;
+	l->loading_hidden = replication_reply_forbidden(reply);
+	if (l->loading_hidden)
+		l->no_aof = false;
+	if (reply->type == REDIS_REPLY_ERROR)
+		return;
+	l->loaded = !replication_reply_loading(reply);
+	/* Redis reports aof_enabled:0 while it loads its append-only file. */
+	if (l->loaded)
+		l->no_aof = replication_reply_volatile(reply);
+}
+
+static void
+on_role(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct link *l = ((struct rkeep *)ctx)->ctx;
+	char text[REPLY_TEXT_MAX];
+	bool master, was_busy = l->fault == REPLY_ERROR;
+
+	l->out--;
+	if (reply == NULL)
+		return;
+	l->fault = sentinel_reply_role(reply, &master);
+	l->upstream = sentinel_reply_upstream(reply);
+	if (l->fault == REPLY_FINE)
+		rkeep_proved(ctx);
+	l->replica = l->fault == REPLY_FINE && !master;
+	/* If svipd may send ROLE but not INFO, ROLE alone is believed. */
+	if (l->fault == REPLY_FINE && l->loading_hidden)
+		l->loaded = true;
+	if (l->fault == REPLY_FINE && master && !l->loaded) {
+		master = false;
+		l->fault = REPLY_LOADING;
+	}
+	reply_text(reply, l->fault, text);
+	redis_server_log_state(l, l->fault == REPLY_FINE || l->fault == REPLY_LOADING,
+	    reply_fault_word(l->fault), text);
+	l->set->owner->role(l->instance, asked, master, l->fault, CONN_ERROR_NONE, text);
+	/* During a long script, Redis answers the permission checks with BUSY, too. */
+	if (was_busy && l->fault == REPLY_FINE)
+		redis_server_try(l->set, l->instance);
+	if (l->again)
+		redis_server_ask_role(l);
+}
+
+void
+redis_server_ask_role(struct link *l)
+{
+	l->again = l->out >= ROLES_OUT_MAX;
+	if (l->again || (!l->loaded && rconn_ask(l->keep.conn, RCONN_WORDS("INFO", "persistence"),
+	                                   on_loading, 0) != 0))
+		return;
+	l->role_asked = clock_ms();
+	l->out += rconn_ask(l->keep.conn, RCONN_WORDS("ROLE"), on_role, 0) == 0;
+}
+
+void
+redis_server_poll_role(struct link *l, svip_ms age_ms, svip_ms now)
+{
+	if (now - l->role_asked < age_ms)
+		return;
+	if (l->no_aof && (++l->polls + (unsigned)l->instance) % AOF_POLLS == 0)
+		rconn_command(l->keep.conn, RCONN_WORDS("INFO", "persistence"), on_loading, 0);
+	repl_pings_poll(&l->pings);
+	redis_server_ask_role(l);
+}
+
+void
+redis_server_poll(struct redis_server *set, int instance)
+{
+	struct link *l = &set->link[instance];
+
+	if (l->keep.up)
+		redis_server_ask_role(l);
+	else
+		rkeep_hint(&l->keep);
+}
+
+struct reply_upstream
+redis_server_upstream(const struct redis_server *set, int instance)
+{
+	return set->link[instance].upstream;
+}
+
+bool
+redis_server_volatile(const struct redis_server *set, int instance)
+{
+	return set->link[instance].no_aof;
+}
+
+/* ---- INFO ---- */
+
+/* Handles a reply to INFO. `tag` is the caller's callback. */
+static void
+on_info(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	static struct replication_info info;
+	struct link *l = ((struct rkeep *)ctx)->ctx;
+	enum reply_fault fault = replication_reply_info(reply, &info);
+	char text[REPLY_TEXT_MAX];
+
+	info.min_replicas = l->min_replicas;
+	markup_set_server(info.server, MARKUP_LOCAL);
+	l->info_denied = fault == REPLY_NO_AUTH || fault == REPLY_NO_PERMISSION;
+	if (info.run_id[0] != '\0')
+		strcpy(l->run_id, info.run_id);
+	else if (fault == REPLY_FINE)
+		strcpy(info.run_id, l->run_id);
+	((redis_server_told *)(uintptr_t)tag)(
+	    l->instance, asked, &info, fault, reply_text(reply, fault, text));
+}
+
+static void
+on_info_for_config(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	static struct replication_info info;
+	struct link *l = ((struct rkeep *)ctx)->ctx;
+
+	if (replication_reply_info(reply, &info) != REPLY_FINE || !info.needs_replicas ||
+	    redis_server_read_min_replicas(l) != 0 ||
+	    rconn_ask(l->keep.conn, RCONN_WORDS("INFO", "replication"), on_info, tag) != 0)
+		on_info(ctx, tag, reply, asked);
+}
+
+static void
+on_sample(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct link *l = ((struct rkeep *)ctx)->ctx;
+
+	if (reply != NULL && reply->type == REDIS_REPLY_ERROR &&
+	    strncmp(reply->str, "ERR", 3) == 0) {
+		l->one_section = true;
+		if (rconn_ask(l->keep.conn, RCONN_WORDS("INFO"), on_info, tag) == 0)
+			return;
+	}
+	on_info(ctx, tag, reply, asked);
+}
+
+/*
+ * Sends the INFO of a sample. If the regular ROLE is nearly due, it goes into the same write, so
+ * that a master which is sampled needs no poll of its own.
+ */
+static int
+sample(struct link *l, redis_server_told *told)
+{
+	struct rconn *conn = l->keep.conn;
+	int rc =
+	    l->run_id[0] == '\0' || l->one_section
+	        ? rconn_command(conn, RCONN_WORDS("INFO"), on_info, (uintptr_t)told)
+	        : rconn_command(conn, RCONN_WORDS("INFO", "persistence", "replication", "keyspace"),
+	              on_sample, (uintptr_t)told);
+
+	if (rc == 0)
+		redis_server_poll_role(l, l->set->conf->lease_ms * 7 / 20, clock_ms());
+	rconn_flush(conn);
+	return rc;
+}
+
+int
+redis_server_info(
+    struct redis_server *set, int instance, enum redis_server_info what, redis_server_told *told)
+{
+	struct link *l = &set->link[instance];
+	struct rconn *conn = l->keep.conn;
+
+	if (what == INFO_SAMPLE)
+		return sample(l, told);
+	if (what == INFO_ALL)
+		return rconn_ask(conn, RCONN_WORDS("INFO"), on_info, (uintptr_t)told);
+	return rconn_ask(conn, RCONN_WORDS("INFO", "replication"),
+	    what == INFO_CONFIG ? on_info_for_config : on_info, (uintptr_t)told);
+}
