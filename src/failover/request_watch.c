@@ -14,7 +14,7 @@
 #include "cluster/master.h"
 #include "cluster/survey.h"
 #include "net/tcp_probe.h"
-#include "node/events.h"
+#include "node/heartbeat_send.h"
 #include "os/clock.h"
 #include "os/crypto.h"
 #include "os/log.h"
@@ -462,7 +462,7 @@ request_watch_begin(int instance, const struct failover_request *r)
 	w->chosen = r->chosen;
 	w->was_pending = true;
 	tell(instance, w, now);
-	events_send(false);
+	heartbeat_send(false);
 	wake();
 }
 
@@ -476,7 +476,7 @@ request_watch_replied(int instance, bool accepted)
 	/* A peer that still follows an earlier request ignores this one until it has begun. */
 	if (accepted && w != NULL) {
 		tell(instance, w, now);
-		events_send(false);
+		heartbeat_send(false);
 	}
 	wake();
 }

@@ -13,6 +13,7 @@
 #include "failover/failover.h"
 #include "failover/failover_pace.h"
 #include "failover/remote_master.h"
+#include "heartbeat_send.h"
 #include "ipc/node_report.h"
 #include "movers.h"
 #include "net/tcp_probe.h"
@@ -254,7 +255,7 @@ on_requested(int instance, enum trigger_kind kind, uint64_t epoch)
 	slot->auto_failover.requests[kind]++;
 	trigger_requested(&slot->trigger, &r);
 	tracker_reported(&context_get()->slot[instance].tracker, epoch, r.at);
-	events_send(true);
+	heartbeat_send(true);
 	notify_auto_failover(instance, &r);
 }
 

@@ -26,14 +26,6 @@ void events_take(const struct core_event *);
 struct core_actions *events_list(void);
 void events_carry_out(void);
 
-/*
- * Sends heartbeats for all instances if `all` is set. Otherwise sends only those that have changed,
- * plus whatever fits in the same datagrams.
- */
-void events_send(bool all);
-/* Includes the instances that this node holds in the next events_send(). */
-void events_send_held(void);
-
 /* Returns the time for which the timer is set, or SVIP_NEVER. */
 svip_ms events_alarm(void);
 

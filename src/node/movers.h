@@ -9,7 +9,7 @@
 #include <svip/heartbeat.h>
 
 struct movers_owner {
-	void (*send_heartbeat)(bool all);                    /* events_send() */
+	void (*send_heartbeat)(bool all);                    /* heartbeat_send() */
 	void (*cannot_serve)(int instance, const char *why); /* auto_failover_report() */
 };
 

@@ -19,21 +19,19 @@
 #include "failover/cancellation.h"
 #include "failover/failover.h"
 #include "failover/remote_master.h"
-#include "failover/request_watch.h"
 #include "fence/fence.h"
 #include "fencing.h"
-#include "history/loss_watch.h"
-#include "history/move_log.h"
 #include "net/heartbeat_io.h"
 #include "node/addresses.h"
 #include "node/auto_failover.h"
 #include "node/client_probe.h"
 #include "node/endpoints.h"
 #include "node/events.h"
+#include "node/heartbeat_events.h"
+#include "node/heartbeat_send.h"
 #include "node/movers.h"
 #include "node/redis_events.h"
 #include "node/sentinel_events.h"
-#include "node/timeline_share.h"
 #include "node/track.h"
 #include "os/clock.h"
 #include "os/crypto.h"
@@ -44,13 +42,10 @@
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
 #include "runtime/context.h"
-#include "runtime/permit.h"
 #include "vip/announcer.h"
 #include "vip/conflict.h"
 #include "vip/holds.h"
 #include "vip/vip.h"
-
-static void (*after_heartbeat)(void);
 
 enum {
 	/*
@@ -290,53 +285,18 @@ active_config_tell_absent(const struct settings *next)
 
 /* ---- setup ---- */
 
-static bool
-on_heard(int node, const struct heartbeat *hb)
-{
-	const struct peer *peer = &context_get()->core.peer[node];
-	uint64_t before = peer->sequence, process = peer->incarnation;
-
-	events_post(.kind = EV_HEARTBEAT, .hb = hb);
-	if (peer->sequence == before)
-		return false;
-	/*
-	 * The peer accepts the next heartbeat as the first of this process. If that carried only
-	 * records, the peer would see no holder until the one after it.
-	 */
-	if (peer->incarnation != process)
-		events_send_held();
-	permit_heard(hb);
-	client_probe_heard(node, hb);
-	endpoints_heard(node, hb);
-	loss_watch_heard(node, hb);
-	move_log_heard(node, hb);
-	timeline_share_heard(node, hb);
-	movers_heard(node, hb);
-	steering_heard(node, hb);
-	request_watch_heard(hb);
-	after_heartbeat();
-	return true;
-}
-
-static void
-on_unknown(int node)
-{
-	events_post(.kind = EV_UNKNOWN, .peer = node);
-}
-
 int
 active_config_open(void (*heard)(void), const char **what)
 {
 	struct context *d = context_get();
-	static const struct movers_owner movers = { events_send, auto_failover_report };
+	static const struct movers_owner movers = { heartbeat_send, auto_failover_report };
 	int rc = addresses_open(what);
 
 	movers_init(&movers);
-	after_heartbeat = heard;
 	if (rc != 0)
 		return rc;
 	*what = "heartbeat socket";
-	rc = heartbeat_io_init(d->loop, d->set, on_heard, on_unknown);
+	rc = heartbeat_events_open(heard);
 	if (rc != 0)
 		return rc;
 	addresses_rejoin();

@@ -12,7 +12,7 @@
 #include "config_peers.h"
 #include "config_store.h"
 #include "file.h"
-#include "node/events.h"
+#include "node/heartbeat_send.h"
 #include "pending.h"
 #include "runtime/context.h"
 #include "util/text.h"
@@ -154,7 +154,7 @@ config_load_file(struct settings *file, const char **why)
 	if (d->next != NULL ? !load_next(d, file)
 	                    : !config_joint_put_one(d, file, pending_applied(file, d->set)))
 		return text_refuse(why, "out of memory");
-	events_send(true);
+	heartbeat_send(true);
 	config_change_addresses();
 	return true;
 }

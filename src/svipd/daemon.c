@@ -23,6 +23,7 @@
 #include "node/auto_failover.h"
 #include "node/client_probe.h"
 #include "node/events.h"
+#include "node/heartbeat_send.h"
 #include "node/notify.h"
 #include "os/clock.h"
 #include "os/cpu_watchdog.h"
@@ -125,7 +126,7 @@ on_sleep(struct ev_loop *loop, ev_prepare *w, int revents)
 		daemon_stop("the handovers have finished", false);
 	/* Do this once per loop iteration, because many instances may have moved in it. */
 	vip_confirm();
-	events_send(false);
+	heartbeat_send(false);
 	realtime_turn(last_turn);
 	cpu_watchdog_sleeping(events_alarm());
 }
@@ -159,7 +160,7 @@ on_control_started(void)
 static void
 on_heartbeat_tick(struct ev_loop *loop, ev_timer *w, int revents)
 {
-	events_send(true);
+	heartbeat_send(true);
 	ready();
 	snapshot_nodes(ipc_server_snapshot());
 	config_change_tick();
@@ -339,7 +340,7 @@ daemon_start(void)
 	ev_prepare_start(d->loop, &before_sleep);
 	CORE_EACH(i, &d->core)
 		slot_begin(d, i);
-	events_send(true);
+	heartbeat_send(true);
 	/* Set this last, so that the time that startup took does not count as a stall. */
 	last_turn = clock_ms();
 	cpu_watchdog_start();
@@ -378,7 +379,7 @@ on_finish_stop(struct ev_loop *loop, ev_timer *w, int revents)
 	/* Also wait while late clients still get ICMP errors (unreachable.h). */
 	if (all_clear(d) && script_idle() && unreachable_idle() && translated_idle() &&
 	    steering_idle() && cancellation_idle())
-		events_send(false);
+		heartbeat_send(false);
 	else if (++ticks * 20 <= STOP_LIMIT_MS)
 		return;
 	else if (!all_clear(d))
@@ -417,7 +418,7 @@ daemon_stop(const char *cause, bool hand_over)
 	sdnotify_send("STOPPING=1");
 	events_post(.kind = EV_STOP);
 	steering_tick();
-	events_send(true);
+	heartbeat_send(true);
 	ev_timer_init(&stop_limit, on_finish_stop, 0, 0.02);
 	ev_timer_start(d->loop, &stop_limit);
 }

@@ -17,6 +17,7 @@
 #include "ipc/rotate.h"
 #include "node/client_probe.h"
 #include "node/events.h"
+#include "node/heartbeat_send.h"
 #include "node/notify.h"
 #include "node/tickle_request.h"
 #include "os/clock.h"
@@ -142,7 +143,7 @@ ipc_requests_carry_out(const struct ipc_request *r, struct snapshot *snapshot)
 		return use_keys(d, snapshot);
 	case REQUEST_AUTO_FAILOVER:
 		permit_pause(r->pause);
-		events_send(true);
+		heartbeat_send(true);
 		return reply(true);
 	case REQUEST_MAINTENANCE:
 		log_notice("maintenance %s", r->on ? "on: this node acquires no VIP" : "off");

@@ -55,7 +55,7 @@ failover/failover           node/events              tells the core of a handove
 failover/failover           node/movers              has the movers checked before a handover
 failover/failover           node/notify              records the steps of a handover
 failover/failover_facts     node/movers              a handover waits for those checks, and for the new holder'"'"'s mover
-failover/request_watch      node/events              reports a request to the peers at once
+failover/request_watch      node/heartbeat_send      reports a request to the peers at once
 protect/restart_check       node/auto_failover       a master that has lost its data must be replaced at once
 protect/restart_check       node/events              and must lose the VIP at once
 '
