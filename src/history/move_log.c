@@ -9,6 +9,7 @@
 #include "ipc/node_report.h"
 #include "loss_watch.h"
 #include "os/clock.h"
+#include "outage_log.h"
 #include "redis/redis_server.h"
 #include "runtime/context.h"
 #include "runtime/ipc_server.h"
@@ -114,7 +115,8 @@ note_release(const struct context *d, int instance, int last, svip_ms now)
 {
 	struct move_log *w = &master_of(instance)->moves;
 	bool self = last == d->core.conf.self;
-	svip_ms since = w->failed_since ?: now;
+	struct outage_start outage = outage_log_find_start(instance, last, now);
+	svip_ms since = min_ms(w->failed_since ?: now, outage.at ?: now);
 
 	w->lost = true;
 	w->until = self ? now : d->core.peer[last].heard;
@@ -124,6 +126,7 @@ note_release(const struct context *d, int instance, int last, svip_ms now)
 		since = min_ms(since, d->slot[instance].redis_error_since);
 	/* A refusal that began with the hold counts for the previous move. */
 	w->unwritable_ms = max_ms(w->until - max_ms(since, w->since + w->move.refused_ms), 0);
+	w->unwritable_longer = outage.may_be_earlier && outage.at > w->since;
 }
 
 static void
@@ -254,7 +257,7 @@ describe(const struct context *d, int instance, int last, int holder, svip_ms no
 	                                               : w->until);
 	m->hung_ms = w->hung_since != 0 ? w->until - w->hung_since : 0;
 	m->unwritable_ms = w->unwritable_ms;
-	m->measured = last == d->core.conf.self;
+	m->measured = last == d->core.conf.self && !w->unwritable_longer;
 	m->process = process;
 	m->stamp_ms = restarted ? 0 : (svip_ms)((self ? clock_us() : peer->sent_us) / 1000);
 	return true;
@@ -280,6 +283,25 @@ watch_for_stop(const struct context *d, int instance)
 			m->unwritable_ms = max_ms(m->unwritable_ms, w->since - m->gap_ms - r->at);
 		move_log_put(instance, m);
 	}
+}
+
+/*
+ * An outage can outlast the move, as when a firewall on the new holder keeps clients out. If it
+ * ends without another move, the rest counts for this one. note_writes() is more exact, so its
+ * figure is kept.
+ */
+static void
+count_rest_of_outage(int instance)
+{
+	const struct outage_span *o = &master_of(instance)->outages.current;
+	struct move_log *w = &master_of(instance)->moves;
+	svip_ms ms = o->seen - w->since;
+
+	if (o->served == 0 || o->start.at > w->since + OUTAGE_SERVED_MS || w->move.process == 0 ||
+	    w->refused != 0 || ms < w->move.refused_ms + OUTAGE_SERVED_MS)
+		return;
+	w->move.refused_ms = ms;
+	move_log_put(instance, &w->move);
 }
 
 /* Notes the epoch at which the VIP is held, and its master once a majority has named that. */
@@ -339,6 +361,8 @@ look(int instance, svip_ms now)
 		publish(d, instance);
 	if (!w->pending && now - w->since < CONFIRM_MS)
 		watch_for_stop(d, instance);
+	if (!w->pending && holder == self)
+		count_rest_of_outage(instance);
 }
 
 void

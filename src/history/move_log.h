@@ -22,6 +22,7 @@ struct move_log {
 	svip_ms hung_since;     /* that holder's Redis has not replied since; 0: it has */
 	svip_ms failed_since;   /* it is seen to have taken no writes since; 0: it is not */
 	svip_ms unwritable_ms;  /* as in struct move, up to `until` */
+	bool unwritable_longer; /* that is only a lower bound */
 	enum move_why why;
 	/* Data that the local Redis has lost in a restart since that holder acquired the VIP. */
 	struct loss_restart restart;

@@ -13,11 +13,11 @@
 #include "util/text.h"
 
 enum {
-	SHORTEST_MS = 2000,    /* a healthy move can take so long, if many masters move at once */
-	USUAL_PAUSE_MS = 3000, /* a healthy handover pauses writes for less */
-	STARTUP_MS = 10000,    /* a cluster that starts has a holder by then */
-	SERVED_MS = 1000,      /* two faults with less service between them are one outage */
-	UNSURE_MS = 2000,      /* after so long without evidence, the duration is a lower bound */
+	SHORTEST_MS = 2000,      /* a healthy move can take so long, if many masters move at once */
+	USUAL_PAUSE_MS = 3000,   /* a healthy handover pauses writes for less */
+	STARTUP_MS = 10000,      /* a cluster that starts has a holder by then */
+	SENTINEL_PING_MS = 1000, /* the interval between a Sentinel's pings */
+	UNSURE_MS = 2000,        /* after so long without evidence, the duration is a lower bound */
 
 	/* Of the outages below LONG_MS, only BURST are logged, until a period has skipped none. */
 	LONG_MS = 10000,
@@ -25,10 +25,106 @@ enum {
 	BURST = 3,
 };
 
+/* The timing of node/client_probe.c. */
+enum { CLIENTS_FIRST_MS = 1000, CLIENTS_ANSWER_MS = 2000 };
+
+static svip_ms
+clients_period_ms(const struct settings *set)
+{
+	return set->auto_failover ? 5000 : 15000;
+}
+
 struct fault {
 	const char *text; /* NULL if none is known */
-	svip_ms since;
+	struct outage_start start;
 };
+
+/* ---- when an outage has begun ---- */
+
+/*
+ * Returns since when a Redis that has just exited has served nobody. After SIGTERM it pauses writes
+ * until its replicas have caught up, which also holds up the Sentinels' pings after a moment. Then
+ * it answers nobody while it saves its data.
+ */
+static struct outage_start
+date_exit(const struct context *d, int instance, int node, svip_ms now)
+{
+	struct master_view named = context_master(instance, now);
+	svip_ms noticed = d->core.peer[node].heard;
+
+	if (node == d->core.conf.self)
+		noticed = min_ms(d->slot[instance].redis_error_since,
+		    master_of(instance)->loss.unanswered ?: now);
+	if (named.node != node)
+		return (struct outage_start){ noticed, false };
+	if (named.lost && noticed - named.alive > SENTINEL_PING_LATE_MS)
+		return (struct outage_start){ named.alive + SENTINEL_PING_MS, true };
+	return (struct outage_start){ max_ms(noticed, named.alive), false };
+}
+
+/*
+ * Dates the exit when it is first seen, because the Sentinels' pings also fail after a sudden
+ * crash. If Redis answers them later, it has only refused svipd.
+ */
+static void
+watch_for_exit(const struct context *d, int instance, int node, svip_ms now)
+{
+	struct outage_log *l = &master_of(instance)->outages;
+	enum node_redis redis =
+	    node_report_of(&d->core, &d->slot[instance], instance, node, now).redis;
+
+	if (redis == NODE_REDIS_MASTER || redis == NODE_REDIS_UNKNOWN)
+		l->stopped = (struct outage_start){ 0 };
+	else if (redis == NODE_REDIS_STOPPED &&
+	         (l->stopped.at == 0 || context_master(instance, now).alive > l->stopped.at))
+		l->stopped = date_exit(d, instance, node, now);
+}
+
+static void
+watch_probes(const struct context *d, int instance, svip_ms now)
+{
+	const struct clients *clients = &d->slot[instance].clients;
+	struct outage_log *l = &master_of(instance)->outages;
+	svip_ms failed = 0;
+	bool some_pass = false;
+
+	for (int node = 0; node < d->core.conf.n_nodes; node++) {
+		const struct clients_found *f = clients_found_by(&d->core, clients, node, now);
+
+		if (f == NULL || f->word == CLIENTS_UNKNOWN)
+			continue;
+		if (clients_served(f->word))
+			some_pass = true;
+		else
+			failed = f->word == CLIENTS_SILENT ? now - CLIENTS_ANSWER_MS : now;
+	}
+	l->probe_failed = failed != 0 ? l->probe_failed ?: failed : 0;
+	/* A probe that has passed is at most one period old, and clients were served then. */
+	if (failed != 0 && some_pass)
+		l->probe_failed = max_ms(l->probe_failed, now - clients_period_ms(d->set));
+}
+
+/* Clients that fail the first probe after a move have never been served by the new holder. */
+static struct outage_start
+date_probe_fault(int instance)
+{
+	const struct move_log *moves = &master_of(instance)->moves;
+	svip_ms failed = master_of(instance)->outages.probe_failed;
+
+	if (moves->move.why != MOVE_FOUND &&
+	    failed - moves->since < CLIENTS_FIRST_MS + CLIENTS_ANSWER_MS + OUTAGE_SERVED_MS)
+		return (struct outage_start){ moves->since, false };
+	return (struct outage_start){ failed, true };
+}
+
+struct outage_start
+outage_log_find_start(int instance, int holder, svip_ms now)
+{
+	const struct outage_log *l = &master_of(instance)->outages;
+
+	watch_for_exit(context_get(), instance, holder, now);
+	return l->current.start.at != 0 ? l->current.start : l->stopped;
+}
 
 /* ---- evidence ---- */
 
@@ -44,6 +140,7 @@ find_redis_fault(const struct context *d, int instance, int node, svip_ms now)
 	enum node_redis redis =
 	    node_report_of(&d->core, &d->slot[instance], instance, node, now).redis;
 	svip_ms since = now;
+	const char *text;
 
 	if (texts[redis] == NULL)
 		return (struct fault){ 0 };
@@ -59,9 +156,8 @@ find_redis_fault(const struct context *d, int instance, int node, svip_ms now)
 		if (named.node == node)
 			since = named.alive;
 	}
-	return (struct fault){
-		text_of("Redis on %s %s", text_addr(&d->set->node[node]), texts[redis]), since
-	};
+	text = text_of("Redis on %s %s", text_addr(&d->set->node[node]), texts[redis]);
+	return (struct fault){ text, { .at = since } };
 }
 
 static bool
@@ -91,17 +187,18 @@ find_fault_without_holder(const struct context *d, int instance, svip_ms now)
 		f = find_redis_fault(d, instance, master, now);
 	if (f.text != NULL)
 		return f;
+	/* If its svipd has not reported a hang, it was paused, which the pings show only later. */
 	if (named.silent)
 		return (struct fault){ text_of("the master, %s, does not answer the Sentinels",
 			                   text_host(named.master)),
-			named.alive };
+			{ named.alive, master != -1 && is_heard(&d->core, master, now) } };
 	for (int node = 0; node < d->core.conf.n_nodes; node++) {
 		bool may_hold = master == -1 || master == node;
 
 		if (may_hold && !is_accounted_for(&d->core, instance, node, now))
 			return f;
 	}
-	return (struct fault){ "no node holds the VIP", now };
+	return (struct fault){ "no node holds the VIP", { .at = now } };
 }
 
 /* It takes two checks, because one may have met a new master just before its replicas did. */
@@ -133,7 +230,7 @@ find_probe_fault(const struct context *d, int instance, svip_ms now)
 		return (struct fault){ 0 };
 	return (struct fault){ text_of("the client check from %s has the result \"%s\"",
 		                   text_addr(&d->set->node[v.node]), clients_word_text(v.word)),
-		now - (CLIENTS_SURE - 1) * CLIENTS_RETRY_MS };
+		date_probe_fault(instance) };
 }
 
 static struct fault
@@ -142,15 +239,15 @@ find_fault_at_holder(const struct context *d, int instance, int holder, svip_ms 
 	const struct slot *slot = &d->slot[instance];
 	struct fault f = find_redis_fault(d, instance, holder, now);
 	svip_ms paused = holder == d->core.conf.self ? pause_since(instance) : 0;
-	bool in_outage = master_of(instance)->outages.current.began != 0;
+	bool in_outage = master_of(instance)->outages.current.start.at != 0;
 
 	if (f.text != NULL)
 		return f;
 	if (paused != 0 && (in_outage || now - paused >= USUAL_PAUSE_MS))
-		return (struct fault){ "svipd has paused writes", paused };
+		return (struct fault){ "svipd has paused writes", { .at = paused } };
 	if (refuses_writes(slot))
 		return (struct fault){ slot->errors->readiness[READINESS_WRITES].text,
-			slot->readiness.finding[READINESS_WRITES].since };
+			{ .at = slot->readiness.finding[READINESS_WRITES].since } };
 	return find_probe_fault(d, instance, now);
 }
 
@@ -181,16 +278,27 @@ begin_period(struct outage_log *l, const char *name, svip_ms now)
 	l->period_end = now + PERIOD_MS;
 }
 
+/* A fault that was already there when a short outage seemed to end continues that outage. */
+static struct outage_start
+choose_start(const struct outage_log *l, const struct fault *f)
+{
+	struct outage_start start = l->stopped.at != 0 ? l->stopped : f->start;
+
+	if (start.at <= l->last_end)
+		start.at = l->short_began ?: l->last_end;
+	return start;
+}
+
 static void
 note_fault(struct outage_log *l, const char *name, const struct fault *f, svip_ms now)
 {
 	struct outage_span *o = &l->current;
 
-	if (o->began == 0)
-		o->began = max_ms(f->since, l->last_end);
+	if (o->start.at == 0)
+		o->start = choose_start(l, f);
 	o->seen = now;
 	o->served = 0;
-	if (o->logged || now - o->began < (l->allowed > 0 ? SHORTEST_MS : LONG_MS))
+	if (o->logged || now - o->start.at < (l->allowed > 0 ? SHORTEST_MS : LONG_MS))
 		return;
 	o->logged = true;
 	if (l->allowed > 0)
@@ -203,22 +311,24 @@ static void
 note_service(struct outage_log *l, const char *name, svip_ms now)
 {
 	struct outage_span *o = &l->current;
-	svip_ms lasted = o->seen - o->began;
+	svip_ms lasted = o->seen - o->start.at;
+	bool lower_bound;
 
 	if (o->served == 0)
 		o->served = now;
-	if (lasted >= SHORTEST_MS && now - o->served < SERVED_MS)
+	if (lasted >= SHORTEST_MS && now - o->served < OUTAGE_SERVED_MS)
 		return;
+	lower_bound = o->start.may_be_earlier || o->served - o->seen > UNSURE_MS;
 	if (o->logged) {
 		log_line(SET_LOG_NOTICE, name,
 		    text_of("outage: clients are served again after %s %lld s",
-		        o->served - o->seen > UNSURE_MS ? "at least" : "about",
-		        round_to_seconds(lasted)));
+		        lower_bound ? "at least" : "about", round_to_seconds(lasted)));
 	} else if (lasted >= SHORTEST_MS) {
 		l->skipped++;
 		l->skipped_ms += lasted;
 	}
 	l->last_end = o->served;
+	l->short_began = lasted < SHORTEST_MS ? o->start.at : 0;
 	*o = (struct outage_span){ 0 };
 }
 
@@ -233,6 +343,7 @@ outage_log_tick(void)
 	CORE_EACH(i, &d->core) {
 		struct outage_log *l = &master_of(i)->outages;
 		int holder = core_holder(&d->core, i, now);
+		int master = holder != -1 ? holder : context_master(i, now).node;
 		struct fault f = { 0 };
 
 		if (l->last_end == 0)
@@ -240,13 +351,16 @@ outage_log_tick(void)
 		if (now >= l->period_end)
 			begin_period(l, d->slot[i].name, now);
 		l->was_held |= holder != -1;
+		if (master != -1)
+			watch_for_exit(d, i, master, now);
+		watch_probes(d, i, now);
 		if (holder != -1)
 			f = find_fault_at_holder(d, i, holder, now);
 		else if (l->was_held || now - l->last_end >= STARTUP_MS)
 			f = find_fault_without_holder(d, i, now);
 		if (f.text != NULL)
 			note_fault(l, d->slot[i].name, &f, now);
-		else if (holder != -1 && l->current.began != 0)
+		else if (holder != -1 && l->current.start.at != 0)
 			note_service(l, d->slot[i].name, now);
 	}
 }

@@ -8,12 +8,27 @@
 
 #include <svip/types.h>
 
+/* Two faults with less service between them are one outage. */
+enum { OUTAGE_SERVED_MS = 1000 };
+
+struct outage_start {
+	svip_ms at; /* 0 if there is no outage */
+	bool
+	    may_be_earlier; /* the outage was only noticed then, so its duration is a lower bound */
+};
+
 struct outage_log {
-	bool was_held;    /* this process has seen a holder */
-	svip_ms last_end; /* of the previous outage; before the first, when watching began */
+	bool was_held;       /* this process has seen a holder */
+	svip_ms last_end;    /* of the previous outage; before the first, when watching began */
+	svip_ms short_began; /* when that outage began, if it was too short to be logged; or 0 */
+
+	/* Evidence that dates an outage, but does not prove one. */
+	struct outage_start
+	    stopped;          /* since when the master, which has exited, has served nobody */
+	svip_ms probe_failed; /* when the first client probe failed; 0 if none fails */
 
 	struct outage_span {
-		svip_ms began;  /* 0 if there is no outage */
+		struct outage_start start;
 		svip_ms seen;   /* the last time at which there was evidence of it */
 		svip_ms served; /* since when clients are served again; 0 if they are not */
 		bool logged;
@@ -28,5 +43,11 @@ struct outage_log {
 
 /* Checks all instances. Call it with every heartbeat. */
 void outage_log_tick(void);
+
+/*
+ * Returns since when the clients have not been served at `holder`, which has just lost the VIP. The
+ * history counts from there, so that it agrees with the log.
+ */
+struct outage_start outage_log_find_start(int instance, int holder, svip_ms now);
 
 #endif

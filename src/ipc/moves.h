@@ -60,13 +60,13 @@ struct move {
 	/* For how long before that the old master had not replied; 0: it did not hang. */
 	svip_ms hung_ms;
 	/*
-	 * For how long before the gap the old master took no writes: it hung, was paused or refused
-	 * them. Only the old holder sees all of that, so this is a lower bound unless it is
-	 * `measured`.
+	 * For how long before the gap the old master took no writes: it hung, was paused, refused
+	 * them or was unreachable. Only the old holder may see all of that, so this is a lower
+	 * bound unless it is `measured`.
 	 */
 	svip_ms unwritable_ms;
 	bool measured;
-	/* For how long after that the new holder's Redis was seen to refuse all writes. */
+	/* For how long after that the new holder was seen to take no writes. */
 	svip_ms refused_ms;
 	/*
 	 * Why auto-failover requested the failover that caused this move; TRIGGER_NONE if it did

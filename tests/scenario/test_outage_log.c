@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* What the journal says about outages. A sweep from 0 to 1 runs with and without auto-failover. */
+#include <stdlib.h>
+#include <string.h>
+
 #include "scenario.h"
 
 #define BEGINS "warning: mymaster: outage: clients are not served: "
@@ -100,6 +103,144 @@ STORY(a_node_that_was_cut_off_logs_only_the_duration_that_it_knows)
 	never("svipd.C " ENDS);
 	heal();
 	expect(10000, "svipd.C " ENDS "at least ? s");
+}
+
+/* ---- the journal, the history and the client ---- */
+
+struct figure {
+	int ms;
+	bool lower_bound;
+};
+
+/* Adds up the outages of all moves but the first, which is the start of svipd. */
+static struct figure
+add_up_history(int host)
+{
+	static const char key[] = "\"outage_ms\":";
+	const char *json = svipctl(host, "history");
+	struct figure sum = { .lower_bound = story_contains(json, "_bound\":\"lower") };
+
+	for (const char *at = json; (at = strstr(at, key)) != NULL;)
+		sum.ms += atoi(at += strlen(key));
+	return sum;
+}
+
+static struct figure
+add_up_journal(int host)
+{
+	struct figure sum = { .lower_bound = count(text("svipd.%c " ENDS "at least", 'A' + host)) };
+
+	for (int s = 1; s < 120; s++)
+		sum.ms += 1000 * s * count(text("svipd.%c " ENDS "* %d s", 'A' + host, s));
+	return sum;
+}
+
+/* After SIGTERM, Redis answers nobody while it saves its data. */
+static void
+stop_and_save_briefly(void)
+{
+	freeze_redis(A, true);
+	run(1300);
+	crash_redis(A);
+}
+
+/* Here it answers for a moment before it exits. */
+static void
+stop_and_save_for_long(void)
+{
+	stall_disk(A, 6000);
+	stop_redis(A);
+}
+
+/* Redis then pauses writes for 10 s, but answers svipd. */
+static void
+stop_and_wait_for_a_replica(void)
+{
+	world->redis[C].stalled = true;
+	run(100);
+	stop_redis(A);
+}
+
+static void
+block_the_holder(void)
+{
+	world->host[A].vip_blocked = true;
+}
+
+static void
+block_the_holder_and_hand_over(void)
+{
+	block_the_holder();
+	run(30000);
+	SAYS(svipctl_handover(A, "now"), SUCCESS);
+}
+
+static void
+move_to_a_blocked_host(void)
+{
+	world->host[B].vip_blocked = true;
+	svipctl_handover(A, "now to=10.0.0.12");
+	CHECK(holder() == B);
+}
+
+static void
+move_to_a_blocked_host_and_repair_it(void)
+{
+	move_to_a_blocked_host();
+	run(20000);
+	world->host[B].vip_blocked = false;
+}
+
+static void
+crash_before_a_blocked_host(void)
+{
+	tell_redis(B, "CONFIG SET replica-priority 1");
+	run(11000);
+	world->host[B].vip_blocked = true;
+	crash_redis(A);
+	expect(2000, "host.B takes the VIP");
+}
+
+static const struct {
+	void (*cause)(void);
+	bool manual;
+	int unseen_ms; /* how much of the outage svipd may not know of */
+} outages[] = {
+	{ stop_and_save_briefly, false, 0 },
+	{ stop_and_save_briefly, true, 0 },
+	{ stop_and_save_for_long, false, 0 },
+	/* Each Sentinel's pings get stuck only behind its next hello message. */
+	{ stop_and_wait_for_a_replica, false, 3000 },
+	{ stop_and_wait_for_a_replica, true, 3000 },
+	/* These begin between two probes. */
+	{ block_the_holder, false, 5000 },
+	{ block_the_holder_and_hand_over, true, 15000 },
+	{ move_to_a_blocked_host, false, 0 },
+	{ move_to_a_blocked_host_and_repair_it, true, 0 },
+	{ crash_before_a_blocked_host, false, 0 },
+};
+
+enum { OUTAGES = sizeof(outages) / sizeof(outages[0]), PHASES = 3 };
+
+SWEEP_BY(the_history_and_the_journal_have_all_that_is_known_of_an_outage, 0, OUTAGES *PHASES - 1, 1)
+{
+	int unseen_ms = outages[at / PHASES].unseen_ms;
+
+	start(.manual = outages[at / PHASES].manual);
+	run(at % PHASES * 1700);
+	outages[at / PHASES].cause();
+	run(60000);
+	for (int h = A; h <= C; h++) {
+		struct figure history = add_up_history(h), journal = add_up_journal(h);
+
+		BETWEEN(history.ms, longest_outage() - unseen_ms - 1000, longest_outage() + 600);
+		CHECK(history.lower_bound == (unseen_ms > 0));
+		/* The journal leaves out short outages, such as the pause of a handover. */
+		if (journal.ms == 0 && history.ms < 3500)
+			continue;
+		BETWEEN(journal.ms, history.ms - 2000, history.ms + 2000);
+		CHECK(journal.lower_bound || !history.lower_bound);
+	}
 }
 
 STORY(short_outages_that_repeat_are_counted)
