@@ -11,10 +11,10 @@
 
 static struct schedule schedule;
 static struct {
-	int first, runs, jobs, verbose;
+	int first, runs, jobs, verbose, down_after_ms;
 	unsigned omitted;
 	bool brief, stop, exceptions, list, one_fault;
-	const char *rules;
+	const char *rules, *pattern;
 } options = { .first = 1, .runs = 1 };
 
 void *
@@ -33,12 +33,29 @@ play_drawn(int seed)
 	play_schedule(&schedule);
 }
 
+static bool
+matches_pattern(void)
+{
+	char description[4096] = "";
+	FILE *f = fmemopen(description, sizeof(description) - 1, "w");
+
+	if (f == NULL)
+		abort();
+	describe_schedule(f, &schedule);
+	fclose(f);
+	return world_matches(options.pattern, description);
+}
+
 static void
 try_seed(const char *program, int seed)
 {
 	char replay[PATH_MAX];
 
 	draw_schedule(&schedule, seed, options.one_fault);
+	if (options.pattern != NULL && !matches_pattern())
+		return;
+	if (options.down_after_ms != 0)
+		schedule.down_after_ms = options.down_after_ms;
 	for (int i = 0; i < schedule.n_events; i++) {
 		if (options.omitted & BIT(i + 1))
 			schedule.event[i].hosts = 0;
@@ -49,9 +66,10 @@ try_seed(const char *program, int seed)
 	if (!story_passes(&(struct story){ .play = play_drawn }, seed))
 		verdict_broken(
 		    NEVER_TWO, NO_EXCEPTION, "two holders or a crash; see the record above");
-	snprintf(replay, sizeof(replay), "%s search -v%s%s%s", program,
-	    options.one_fault ? " -1" : "", options.rules != NULL ? " -r " : "",
-	    options.rules ?: "");
+	snprintf(replay, sizeof(replay), "%s search -v%s%s%s%s", program,
+	    options.one_fault ? " -1" : "",
+	    options.down_after_ms != 0 ? text(" -d %d", options.down_after_ms) : "",
+	    options.rules != NULL ? " -r " : "", options.rules ?: "");
 	if (options.list)
 		verdict_list(seed);
 	verdict_end(&schedule, replay, options.brief);
@@ -77,8 +95,10 @@ static void
 usage(void)
 {
 	fputs(
-	    "usage: scenarios search [-1elqvx] [-j JOBS] [-n RUNS] [-o EVENT] [-r RULES] [SEED]\n"
+	    "usage: scenarios search [-1elqvx] [-d MS] [-j JOBS] [-n RUNS] [-o EVENT] [-r RULES]\n"
+	    "                        [-w WORDS] [SEED]\n"
 	    "  -1        draw one fault and default settings; no run may then break a rule\n"
+	    "  -d MS     give every seed this down-after-milliseconds\n"
 	    "  -e        also print the runs that have an exception\n"
 	    "  -j JOBS   play so many seeds at a time; the default is one for each processor\n"
 	    "  -l        list each seed's outage in ms, lost writes, hash and findings\n"
@@ -87,6 +107,7 @@ usage(void)
 	    "  -q        print no schedules\n"
 	    "  -r RULES  all, or some of never-two,ends-well,most-data,bound,truth,paused,no-harm\n"
 	    "  -v        print the record; twice: with the polls\n"
+	    "  -w WORDS  skip the seeds whose printed schedule lacks these words; * matches any\n"
 	    "  -x        stop and fail at the first seed that breaks a rule\n",
 	    stderr);
 	exit(2);
@@ -112,9 +133,11 @@ read_options(int argc, char **argv)
 	int c;
 
 	options.jobs = (int)MAX(sysconf(_SC_NPROCESSORS_ONLN), 1);
-	while ((c = getopt(argc, argv, "1ej:ln:o:qr:vx")) != -1) {
+	while ((c = getopt(argc, argv, "1d:ej:ln:o:qr:vw:x")) != -1) {
 		if (c == '1')
 			options.one_fault = true;
+		else if (c == 'd')
+			options.down_after_ms = number("MS", optarg, 100, 600000);
 		else if (c == 'e')
 			options.exceptions = true;
 		else if (c == 'j')
@@ -131,6 +154,8 @@ read_options(int argc, char **argv)
 			options.rules = optarg;
 		else if (c == 'v')
 			world_trace(++options.verbose);
+		else if (c == 'w')
+			options.pattern = optarg;
 		else if (c == 'x')
 			options.stop = true;
 		else

@@ -27,7 +27,10 @@ static const char *const kinds[EVENT_KINDS] = {
 	[FORCED_HANDOVER] = "handover --force",
 	[FAILOVER_PAUSE] = "auto-failover is paused",
 	[RELOAD] = "reload",
+	[JOINT_CRASH] = "Redis and svipd crash",
 };
+
+static const char *const disks[] = { "none", "RDB", "AOF" };
 
 static const char *const unlikenesses[UNLIKENESSES] = {
 	[SMALL_MEMORY] = "has too little maxmemory",
@@ -75,21 +78,46 @@ describe_settings(const struct schedule *s, const char *separator)
 }
 
 static void
+describe_hosts(FILE *f, unsigned hosts)
+{
+	for (int h = 0; h < HOSTS; h++) {
+		if (hosts & BIT(h))
+			fputc('A' + h, f);
+	}
+}
+
+static void
 describe_event(FILE *f, const struct scheduled_event *e, int number)
 {
 	fprintf(f, "#   %d. at %d ms on ", number, e->at);
-	for (int h = 0; h < HOSTS; h++) {
-		if (e->hosts & BIT(h))
-			fputc('A' + h, f);
-	}
-	fprintf(f, ": %s, %s\n", kinds[e->kind],
+	describe_hosts(f, e->hosts);
+	fprintf(f, ": %s%s, %s\n", kinds[e->kind],
+	    e->hangs_ms > 0 ? text(" after a hang of %d ms", e->hangs_ms) : "",
 	    e->stays ? "until the others have recovered" : text("for %d ms", e->lasts_ms));
+}
+
+static void
+describe_variations(FILE *f, const struct schedule *s)
+{
+	if (s->names)
+		fprintf(f, "#   Sentinel announces host names%s\n",
+		    s->sentinel_names ? ", and svipd.conf has them too" : "");
+	if (s->moves > 0)
+		fprintf(f, "#   earlier moves: %d, of which %d came after the snapshots\n",
+		    s->moves, s->moves_since_snapshot);
+	if (s->no_offset)
+		fputs("#   the snapshots have no offset\n", f);
+	if (s->changed_hosts == 0)
+		return;
+	fprintf(f, "#   until %d ms before the first event, persistence was %s on ",
+	    s->changed_ago_ms, disks[s->former_disk]);
+	describe_hosts(f, s->changed_hosts);
+	fputc('\n', f);
 }
 
 void
 describe_schedule(FILE *f, const struct schedule *s)
 {
-	static const char *const disks[] = { "none", "RDB", "AOF" };
 	static const char *const workloads[] = { "inserts", "updates", "deletes", "idles",
 		"adds sessions", "extends a few large keys" };
 
@@ -103,8 +131,8 @@ describe_schedule(FILE *f, const struct schedule *s)
 	fprintf(f, ", %sload %d ms, backlog %d kB for %d s\n", s->diskless ? "diskless " : "",
 	    s->load_ms, s->backlog_bytes / 1024, s->backlog_ttl_s);
 	fprintf(f,
-	    "#   down-after %d s, failover-timeout %d s; the client %s; %sauto-failover = %s\n",
-	    s->down_after_ms / 1000, s->failover_timeout_ms / 1000, workloads[s->workload],
+	    "#   down-after %g s, failover-timeout %d s; the client %s; %sauto-failover = %s\n",
+	    s->down_after_ms / 1000.0, s->failover_timeout_ms / 1000, workloads[s->workload],
 	    describe_settings(s, ", "), s->auto_failover ? "on" : "off");
 	if (s->cache_ttl_ms > 0)
 		fprintf(f, "#   most keys expire at %d ms\n", s->cache_ttl_ms);
@@ -112,6 +140,7 @@ describe_schedule(FILE *f, const struct schedule *s)
 		fputs("#   Redis estimates an offset from its AOF, as version 8 does\n", f);
 	if (s->bypass)
 		fputs("#   a second client bypasses the VIP\n", f);
+	describe_variations(f, s);
 	for (int i = 0; i < s->n_events; i++) {
 		if (s->event[i].hosts != 0)
 			describe_event(f, &s->event[i], i + 1);

@@ -158,7 +158,7 @@ static void
 draw_any_event(const struct schedule *s, struct scheduled_event *e)
 {
 	e->kind = (enum event_kind)(
-	    percent(25) ? ONE_OF(REDIS_CRASH, REDIS_RESTART, POWER_LOSS) : below(EVENT_KINDS));
+	    percent(25) ? ONE_OF(REDIS_CRASH, REDIS_RESTART, POWER_LOSS) : below(PLAIN_KINDS));
 	e->hosts = BIT(below(s->hosts));
 	if (percent(s->hosts > 3 ? 40 : 10))
 		e->hosts |= BIT(below(s->hosts));
@@ -206,27 +206,20 @@ leave_replicas_behind(
 		fault->lasts_ms += s->down_after_ms;
 }
 
-void
-draw_schedule(struct schedule *s, int seed, bool one_fault)
+static void
+draw_events(struct schedule *s)
 {
 	unsigned gone = 0;
 	int weaknesses;
 
-	state = (uint64_t)seed * 0x9e3779b97f4a7c15u;
-	*s = (struct schedule){ .seed = seed, .one_fault = one_fault };
-	draw_servers(s);
-	draw_settings(s);
-	draw_unlike_replicas(s);
-	if (draw_rare(s))
-		return;
-	s->n_events = one_fault ? 1 : 2 + below(SCHEDULE_EVENTS_MAX - 1);
+	s->n_events = s->one_fault ? 1 : 2 + below(SCHEDULE_EVENTS_MAX - 1);
 	weaknesses = ONE_OF(0, 0, 1, 1, 2) % s->n_events;
 	for (int i = 0; i < s->n_events; i++) {
 		struct scheduled_event *e = &s->event[i];
 
 		if (i < weaknesses)
 			draw_weakness(s, e);
-		else if (i == weaknesses && percent(one_fault ? 50 : 80))
+		else if (i == weaknesses && percent(s->one_fault ? 50 : 80))
 			draw_master_fault(e);
 		else if (i == weaknesses + 1 && BIT(e[-1].kind) & REDIS_AWAY && percent(15))
 			*e = (struct scheduled_event){ .kind = FORCED_HANDOVER, .hosts = BIT(B) };
@@ -244,4 +237,21 @@ draw_schedule(struct schedule *s, int seed, bool one_fault)
 		           __builtin_popcount(gone | e->hosts) <= s->hosts / 2 && percent(30);
 		gone |= e->stays ? e->hosts : 0;
 	}
+}
+
+void
+draw_schedule(struct schedule *s, int seed, bool one_fault)
+{
+	bool is_rare;
+
+	state = (uint64_t)seed * 0x9e3779b97f4a7c15u;
+	*s = (struct schedule){ .seed = seed, .one_fault = one_fault };
+	draw_servers(s);
+	draw_settings(s);
+	draw_unlike_replicas(s);
+	is_rare = draw_rare(s);
+	if (!is_rare)
+		draw_events(s);
+	state = (uint64_t)seed * 0xd1342543de82ef95u;
+	draw_variations(s, is_rare);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The random numbers from which draw.c and draw_rare.c make a schedule. */
+/* The random numbers from which the files draw*.c make a schedule. */
 #ifndef SCENARIO_DRAW_H
 #define SCENARIO_DRAW_H
 
@@ -16,5 +16,6 @@ void persist_alike(struct schedule *, int disk);
 
 /* Gives a few seeds their events, and adapts their servers. Returns false for all other seeds. */
 bool draw_rare(struct schedule *);
+void draw_variations(struct schedule *, bool is_rare);
 
 #endif

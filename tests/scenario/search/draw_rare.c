@@ -167,6 +167,30 @@ master_restarts_beside_worse_replicas(struct schedule *s)
 	    2500);
 }
 
+/* The snapshot has no offset, or an id that no replica knows, so it cannot simply be compared. */
+static void
+master_hangs_before_a_quick_restart(struct schedule *s)
+{
+	persist_alike(s, percent(70) ? SNAPSHOT : EMPTY);
+	s->no_offset = percent(50);
+	s->moves = s->moves_since_snapshot = 2;
+	s->load_ms = 20;
+	s->max_loss_ms = 0;
+	add(s, 0, REDIS_CRASH, BIT(A), 20, 300)->hangs_ms = spread(1000, 4000);
+}
+
+/* The new svipd does not know the run id that the Sentinels still report. */
+static void
+container_restarts_with_host_names(struct schedule *s)
+{
+	int kind = ONE_OF(JOINT_CRASH, POWER_LOSS);
+
+	persist_alike(s, SNAPSHOT);
+	s->names = true;
+	s->load_ms = ONE_OF(20, 300);
+	add(s, 0, kind, BIT(A), 100, 1500);
+}
+
 bool
 draw_rare(struct schedule *s)
 {
@@ -187,6 +211,8 @@ draw_rare(struct schedule *s)
 		{ master_restarts_beside_worse_replicas, true },
 		{ master_restarts_beside_worse_replicas, true },
 		{ master_restarts_beside_worse_replicas, true },
+		{ master_hangs_before_a_quick_restart, true },
+		{ container_restarts_with_host_names, true },
 	};
 	size_t i = (size_t)s->seed % CYCLE;
 

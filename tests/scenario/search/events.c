@@ -84,6 +84,8 @@ begin(const struct scheduled_event *e, struct episode *p, int h)
 {
 	if (e->kind == REDIS_BUSY && world->redis[h].running) {
 		busy_redis(h, e->lasts_ms);
+	} else if (e->hangs_ms > 0 && world->redis[h].running) {
+		freeze_redis(h, true);
 	} else if (e->kind == DISK_STALL) {
 		stall_disk(h, e->lasts_ms);
 	} else if (e->kind == LAGGING) {
@@ -143,6 +145,8 @@ advance(const struct scheduled_event *e, struct episode *p, int h)
 		begin(e, p, h);
 	}
 	if (p->state == STOPPING) {
+		if (now < p->began + e->hangs_ms)
+			return p->began + e->hangs_ms;
 		if (now - p->began < STOP_TIMEOUT_MS && keep_stopping(e->kind, h))
 			return now + STEP_MS;
 		p->state = ACTIVE;

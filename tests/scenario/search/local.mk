@@ -7,6 +7,7 @@ scenario_search = \
 	%D%/draw.c \
 	%D%/draw.h \
 	%D%/draw_rare.c \
+	%D%/draw_variations.c \
 	%D%/events.c \
 	%D%/exceptions.def \
 	%D%/ledger.c \
@@ -18,6 +19,7 @@ scenario_search = \
 	%D%/rule_ready.c \
 	%D%/rule_truth.c \
 	%D%/search.h \
+	%D%/test_exceptions.c \
 	%D%/unlike.c \
 	%D%/verdict.c
 

@@ -11,14 +11,63 @@ enum { WARM_UP_MS = 8000, FIRST_HOLDER_MS = 300000, CACHE_KEYS = 50000 };
 static const struct schedule *schedule;
 static struct outcome *outcome;
 
+/*
+ * Leaves what the earlier failovers would have left. Each has begun an epoch and a replication id,
+ * and a Redis remembers only the id before its present one. A full resynchronisation has written a
+ * dump even on a host that persists nothing.
+ */
 static void
-prepare(void)
+recall_moves(void)
 {
+	unsigned previous_id = fake_replication_new_id(), forgotten_id = fake_replication_new_id();
+
 	EACH_HOST(h)
 	{
 		struct redis *r = &world->redis[h];
 
+		world->sentinel[h].current_epoch = world->sentinel[h].config_epoch =
+		    schedule->moves;
+		if (!has_redis(schedule, h))
+			continue;
+		r->data.previous_id = previous_id;
+		r->data.second_offset = fake_redis_last(r)->offset + 1;
+		r->has_dump = true;
+		if (schedule->no_offset)
+			r->snapshot.id = 0;
+		else if (schedule->moves_since_snapshot > 0)
+			r->snapshot.id =
+			    schedule->moves_since_snapshot == 1 ? previous_id : forgotten_id;
+	}
+}
+
+/* Does what CONFIG SET and CONFIG REWRITE would. The files of the former setting stay. */
+static void
+change_persistence(int unused)
+{
+	world_record("== the persistence settings change");
+	EACH_HOST(h)
+	{
+		struct redis *r = &world->redis[h];
+		bool had_aof = r->aof;
+
+		r->has_dump |= r->save_ms > 0 && schedule->changed_hosts & BIT(h);
 		persist(h, schedule->disk[h]);
+		if (r->aof && !had_aof)
+			fake_persistence_rewrite_aof(r);
+	}
+}
+
+static void
+prepare(void)
+{
+	if (schedule->moves > 0)
+		recall_moves();
+	EACH_HOST(h)
+	{
+		struct redis *r = &world->redis[h];
+
+		persist(h,
+		    schedule->changed_hosts & BIT(h) ? schedule->former_disk : schedule->disk[h]);
 		/* Sentinel breaks a tie by the run id, and must do so alike in both runs. */
 		r->run_id_seed = ((unsigned)schedule->seed * HOSTS + (unsigned)h) * 2 + 1;
 		r->min_replicas = schedule->min_replicas;
@@ -61,7 +110,8 @@ play(const struct schedule *s, bool with_svipd)
 	start(.seed = s->seed ^ s->shift << 24, .hosts = s->hosts, .no_redis = witness,
 	    .no_svipd = witness, .manual = !s->auto_failover, .conf = describe_settings(s, "\n"),
 	    .cold = !with_svipd, .down_after_ms = s->down_after_ms,
-	    .failover_timeout_ms = s->failover_timeout_ms,
+	    .failover_timeout_ms = s->failover_timeout_ms, .names = s->names,
+	    .sentinel_names = s->sentinel_names,
 	    .keys = s->workload == APPENDS ? LARGE_KEYS
 	            : s->unlike_from_start ? OVERFLOW_KEYS
 	                                   : 0,
@@ -76,6 +126,13 @@ play(const struct schedule *s, bool with_svipd)
 	while (with_svipd && holder() != A) {
 		CHECK(elapsed() < FIRST_HOLDER_MS);
 		run(1000);
+	}
+	if (s->changed_hosts != 0) {
+		int early_ms = MAX(s->changed_ago_ms - WARM_UP_MS, 0);
+
+		world_after((early_ms + WARM_UP_MS - s->changed_ago_ms) * INT64_C(1000),
+		    change_persistence, 0);
+		run(early_ms);
 	}
 	run(WARM_UP_MS / 2);
 	begin_workload(s);

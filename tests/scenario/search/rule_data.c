@@ -26,6 +26,23 @@ target_failed(const struct takeover *t)
 	return false;
 }
 
+/*
+ * Three hosts with different persistence have all restarted. The master has kept nothing, and the
+ * target's snapshot has an offset, which the append-only file of the better replica lacks.
+ */
+static bool
+has_three_disks(const struct schedule *s, const struct takeover *t, int better)
+{
+	const int hosts[] = { [EMPTY] = t->from, [SNAPSHOT] = t->to, [AOF] = better };
+
+	for (enum disk disk = EMPTY; disk <= AOF; disk++) {
+		if (s->disk[hosts[disk]] != disk || !events_touched(REDIS_DOWN, BIT(hosts[disk]),
+		                                        t->last_served, t->promotion.began))
+			return false;
+	}
+	return true;
+}
+
 void
 rule_most_data(const struct schedule *s, const struct takeover *t)
 {
@@ -44,7 +61,10 @@ rule_most_data(const struct schedule *s, const struct takeover *t)
 		if (p->surplus[h] <= 0 || s->priority[h] == 0 ||
 		    events_touched(REDIS_AWAY, BIT(h), p->began - RETURN_MS, p->at))
 			continue;
-		verdict_broken(MOST_DATA, target_failed(t) ? TARGET_FAILED : NO_EXCEPTION,
+		verdict_broken(MOST_DATA,
+		    has_three_disks(s, t, h) ? THREE_DISKS
+		    : target_failed(t)       ? TARGET_FAILED
+		                             : NO_EXCEPTION,
 		    "at %d ms redis.%c is promoted, although redis.%c has %d more writes", p->at,
 		    'A' + t->to, 'A' + h, p->surplus[h]);
 		return;

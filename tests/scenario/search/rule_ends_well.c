@@ -94,7 +94,7 @@ sentinel_is_delayed(void)
  * waits for a replica that has refused its promotion, and svipd cancels only what it has requested.
  */
 static bool
-leader_is_stuck(const char *warning)
+leader_is_stuck(const char *warning, bool by_name)
 {
 	EACH_HOST(h)
 	{
@@ -104,7 +104,7 @@ leader_is_stuck(const char *warning)
 		bool same_epoch = s->config_epoch == world->sentinel[master()].config_epoch;
 
 		if ((s->master == master() ? waits : same_epoch && !waits) &&
-		    warns_of(warning, text("Sentinel %s:", net_address(h))))
+		    warns_of(warning, text("Sentinel %s:", by_name ? net_name(h) : net_address(h))))
 			return true;
 	}
 	return false;
@@ -151,7 +151,7 @@ inspect_health(const struct schedule *s)
 			continue;
 		if (warns_of(answer, "Sentinel will not start another") && sentinel_is_delayed())
 			verdict_broken(ENDS_WELL, SENTINEL_DELAYED, "%s", answer);
-		else if (leader_is_stuck(answer))
+		else if (leader_is_stuck(answer, s->sentinel_names))
 			verdict_broken(ENDS_WELL, LEADER_STUCK, "%s", answer);
 		else
 			return text("svipd.%c says %s", 'A' + h, answer);

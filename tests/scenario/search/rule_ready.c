@@ -88,7 +88,7 @@ rule_ready_ask(const struct schedule *s, int event, int h)
 	const struct scheduled_event *e = &s->event[event];
 	struct promise *p = &promises[event];
 
-	if (e->hosts != BIT(h) ||
+	if (e->hosts != BIT(h) || e->hangs_ms > 0 ||
 	    (e->kind != REDIS_CRASH && e->kind != POWER_LOSS && e->kind != HANDOVER))
 		return;
 	*p = (struct promise){ .host = h, .limit_ms = promised_ms(s, e->kind, h, false) };

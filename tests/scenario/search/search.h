@@ -3,17 +3,18 @@
  * The random search. A seed draws a cluster, svipd's settings and a few events. The real daemon
  * plays that schedule, and rules compare the result with the world's own knowledge of every write.
  *
- * draw.c      makes the schedule of a seed
- * draw_rare.c aims some seeds at rare situations
- * describe.c  prints it, and writes its svipd.conf
- * events.c    begins and ends its events
- * unlike.c    makes replicas differ from their master
- * play.c      one run, with svipd or with Sentinel alone
- * ledger.c    notes outages, promotions and lost writes as they happen
- * rule_*.c    the rules
- * verdict.c   the names of rules and exceptions, and the summary
- * command.c   the command line
- * compare.sh  compares two builds, seed by seed
+ * draw.c            makes the schedule of a seed
+ * draw_rare.c       aims some seeds at rare situations
+ * draw_variations.c adds host names, short timeouts, a past, and other kinds of crashes
+ * describe.c        prints the schedule, and writes its svipd.conf
+ * events.c          begins and ends its events
+ * unlike.c          makes replicas differ from their master
+ * play.c            one run, with svipd or with Sentinel alone
+ * ledger.c          notes outages, promotions and lost writes as they happen
+ * rule_*.c          the rules
+ * verdict.c         the names of rules and exceptions, and the summary
+ * command.c         the command line
+ * compare.sh        compares two builds, seed by seed
  *
  * Times are in milliseconds since the first event.
  */
@@ -57,17 +58,20 @@ enum event_kind {
 	FORCED_HANDOVER,
 	FAILOVER_PAUSE,
 	RELOAD,
+	PLAIN_KINDS,               /* The kinds from here on are drawn only as variations. */
+	JOINT_CRASH = PLAIN_KINDS, /* of Redis and svipd, as in one container */
 	EVENT_KINDS
 };
 
 /* Sets of kinds. */
 enum {
 	HOST_DOWN = BIT(POWER_LOSS) | BIT(REBOOT),
-	REDIS_DOWN = HOST_DOWN | BIT(REDIS_CRASH) | BIT(REDIS_RESTART),
-	SVIPD_DOWN = HOST_DOWN | BIT(SVIPD_CRASH) | BIT(SVIPD_STOP) | BIT(SVIPD_RESTART),
+	CRASHES = BIT(REDIS_CRASH) | BIT(JOINT_CRASH),
+	REDIS_DOWN = HOST_DOWN | CRASHES | BIT(REDIS_RESTART),
+	SVIPD_DOWN =
+	    HOST_DOWN | BIT(JOINT_CRASH) | BIT(SVIPD_CRASH) | BIT(SVIPD_STOP) | BIT(SVIPD_RESTART),
 	CUTS = BIT(CUT_OFF) | BIT(CUT_WITH_CLIENTS),
 	REDIS_AWAY = REDIS_DOWN | CUTS | BIT(REDIS_HANG) | BIT(PORT_CLOSED),
-	ONLY_SVIPD = (SVIPD_DOWN & ~HOST_DOWN) | BIT(HEARTBEATS_LOST) | BIT(MAINTENANCE),
 	COMMANDS = BIT(HANDOVER) | BIT(FORCED_HANDOVER) | BIT(RELOAD),
 	ALL_HOSTS = BIT(HOSTS) - 1,
 };
@@ -76,7 +80,8 @@ struct scheduled_event {
 	enum event_kind kind;
 	unsigned hosts;
 	int at;
-	int lasts_ms; /* from the end of an orderly stop */
+	int hangs_ms; /* Redis hangs for so long before it crashes */
+	int lasts_ms; /* from the end of that hang, or of an orderly stop */
 	bool stays;   /* it lasts until the remaining hosts have recovered */
 };
 
@@ -108,6 +113,14 @@ struct schedule {
 	int load_ms, backlog_bytes, backlog_ttl_s;
 	bool diskless, estimates_offset;
 	int down_after_ms, failover_timeout_ms;
+	bool names, sentinel_names; /* as in struct setup */
+	/* Failovers before the run, and how many of them came after the last snapshots. */
+	int moves, moves_since_snapshot;
+	bool no_offset; /* those snapshots have no offset, as in Redis 6.2 */
+	/* These hosts start with former_disk, and get their own so long before the first event. */
+	unsigned changed_hosts;
+	enum disk former_disk;
+	int changed_ago_ms;
 	enum workload workload;
 	int cache_ttl_ms; /* most keys expire at this time; 0: never */
 	bool bypass;      /* a second client asks the Sentinels for the master */
@@ -253,7 +266,9 @@ void verdict_broken(enum search_rule, enum exception, const char *fmt, ...)
 void verdict_measure(const struct outcome *);
 void verdict_list(int seed);
 void verdict_compare(const struct outcome *with, const struct outcome *alone);
+/* These count the runs so far that have broken a rule, and that have had this exception. */
 int verdict_failures(void);
+int verdict_exceptions(enum exception);
 /* Prints the totals. Returns false if a rule or an exception is too frequent. */
 bool verdict_summary(void);
 

@@ -7,6 +7,8 @@
 #include "search.h"
 
 enum { RATE_RUNS = 10000, NOTICEABLE_MS = 1000 };
+/* The exceptions that a run with one fault may have. */
+enum { ONE_FAULT_EXCEPTIONS = BIT(SENTINEL_CHANCE) | BIT(VIP_UNATTENDED) | BIT(THREE_DISKS) };
 
 /*
  * With several faults, so many of RATE_RUNS were measured to break a rule. A later, higher count
@@ -96,8 +98,8 @@ void
 verdict_begin(const struct schedule *s)
 {
 	if (s->one_fault)
-		allowed = BIT(SENTINEL_CHANCE) |
-		          (stops_every_svipd(s, s->event) ? BIT(VIP_UNATTENDED) : 0);
+		allowed = ONE_FAULT_EXCEPTIONS &
+		          ~(stops_every_svipd(s, s->event) ? 0 : BIT(VIP_UNATTENDED));
 	else
 		allowed = ~BIT(NO_EXCEPTION);
 	if (findings == NULL)
@@ -196,6 +198,12 @@ verdict_failures(void)
 	return totals->failures;
 }
 
+int
+verdict_exceptions(enum exception exception)
+{
+	return totals->excused[exception];
+}
+
 /*
  * Returns the highest count that a rate explains: its mean, three standard deviations, and two more
  * for the long tail of a small mean. Chance exceeds that in about one of a thousand searches.
@@ -246,7 +254,7 @@ verdict_summary(void)
 		ok &= check_count("rule", rules[r].name, BIT(r), totals->broken[r],
 		    has_one_fault || r == NEVER_TWO ? 0 : limit(rules[r].rate));
 	for (int e = NO_EXCEPTION + 1; e < EXCEPTIONS; e++) {
-		if (!has_one_fault || e == VIP_UNATTENDED || e == SENTINEL_CHANCE)
+		if (!has_one_fault || ONE_FAULT_EXCEPTIONS & BIT(e))
 			ok &= check_count("exception", exceptions[e].name, exceptions[e].rules,
 			    totals->excused[e], limit(exceptions[e].ceiling));
 	}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Varies a schedule that is already complete. The random numbers come from a stream of their own,
+ * so a seed that draws no variation keeps its course. Add a new variation at the end.
+ */
+#include "draw.h"
+
+/* Many crashes begin with a hang. A container takes svipd down with Redis, and is soon back. */
+static void
+vary_event(struct scheduled_event *e)
+{
+	if (e->kind == REDIS_CRASH && percent(15))
+		e->kind = JOINT_CRASH;
+	if (BIT(e->kind) & CRASHES && percent(25))
+		e->hangs_ms = spread(200, 10000);
+	if (e->kind == POWER_LOSS && e->lasts_ms < 4000 && percent(30))
+		e->lasts_ms -= 2000;
+}
+
+/* A change that svipd has had no time to sample coincides with the fault, and is a second one. */
+static void
+vary_persistence(struct schedule *s)
+{
+	s->changed_hosts = percent(70) ? BIT(s->hosts) - 1 : BIT(A);
+	s->former_disk = (enum disk)((s->disk[A] + 1u + (unsigned)below(2)) % (AOF + 1));
+	s->changed_ago_ms = spread(s->one_fault ? 1000 : 200, 20000);
+}
+
+void
+draw_variations(struct schedule *s, bool is_rare)
+{
+	s->names |= percent(20);
+	s->sentinel_names = s->names && percent(30);
+	if (percent(25) && s->moves == 0) {
+		s->moves = 1 + below(3);
+		s->moves_since_snapshot = below(s->moves + 1);
+	}
+	if (percent(12))
+		vary_persistence(s);
+	/* A rare situation depends on its timing. */
+	if (is_rare)
+		return;
+	if (percent(15))
+		s->down_after_ms = ONE_OF(1000, 2000, 3000);
+	for (int i = 0; i < s->n_events; i++)
+		vary_event(&s->event[i]);
+}
