@@ -6,6 +6,8 @@
 
 /* The size of an append-only file with an empty snapshot and a few writes. */
 enum { NEW_AOF_BYTES = 4096 };
+/* Twice Sentinel's default timeout. A master that stays down for longer is replaced anyway. */
+enum { LATELY_S = 60 };
 
 /* Returns the hash of a replication id, or 0 for "none", which Redis reports as forty zeros. */
 static uint64_t
@@ -163,6 +165,23 @@ restored_its_offset(const struct dataset *master)
 	return master->fork.replid != 0 && !master->aof;
 }
 
+/*
+ * Returns true if the replica's offset counts in the same stream as that of the master's snapshot.
+ * Offsets continue across promotions, but a Redis remembers only one earlier replication id. So the
+ * snapshot may have an id that the replica has forgotten. The samples then show whose replica it
+ * was. After a reboot there are none, and its link must have been up until shortly before the
+ * master's start.
+ */
+static bool
+shares_offsets(const struct dataset_restart *r, const struct dataset *replica)
+{
+	if (dataset_reach(replica, r->now.fork.replid) != 0)
+		return true;
+	if (r->needed.replid != 0)
+		return dataset_reach(replica, r->needed.replid) != 0;
+	return replica->follows_master && replica->unlinked_s - LATELY_S <= r->now.uptime_s;
+}
+
 bool
 dataset_restart_lost(const struct dataset_restart *r, const struct dataset *replica)
 {
@@ -171,9 +190,6 @@ dataset_restart_lost(const struct dataset_restart *r, const struct dataset *repl
 	bool emptied =
 	    !r->was_empty && (master->started_empty || (master->new_aof && r->other_aof));
 	bool abandoned = r->needed.replid != 0 && replica->fork.replid == r->needed.replid;
-	/* Offsets continue across promotions, so the snapshot may have an earlier id. */
-	bool related = dataset_reach(replica, master->fork.replid) != 0 ||
-	               dataset_reach(replica, r->needed.replid) != 0;
 
 	if ((replica->master && !abandoned) || replica->at.replid == master->at.replid ||
 	    (replica->leftover && !current))
@@ -181,7 +197,7 @@ dataset_restart_lost(const struct dataset_restart *r, const struct dataset *repl
 	/* The restarted master itself may have emptied a replica that was in sync. */
 	if (replica->keys == 0 && !(current && r->was_empty && master->keys != 0))
 		return false;
-	if (restored_its_offset(master) && (related || emptied))
+	if (restored_its_offset(master) && (shares_offsets(r, replica) || emptied))
 		return received(replica) > master->fork.offset;
 	if (emptied)
 		return true;

@@ -38,6 +38,7 @@ struct dataset {
 	bool started_empty; /* it has provably loaded nothing at its start */
 	/* It persists nothing, and has only loaded the dump of an earlier full synchronisation. */
 	bool leftover;
+	bool follows_master; /* it is set to replicate the master that most Sentinels name */
 };
 
 void dataset_read(struct dataset *, const struct replication_info *);

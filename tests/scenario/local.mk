@@ -22,6 +22,7 @@ scenario_stories = \
 	%D%/test_members.c \
 	%D%/test_moment.c \
 	%D%/test_most_data.c \
+	%D%/test_old_snapshot.c \
 	%D%/test_operator.c \
 	%D%/test_outage_log.c \
 	%D%/test_pings.c \
