@@ -46,7 +46,7 @@ on_resolved(void *ctx, const struct svip_addr *list, int n, const char *why)
 {
 	struct server *s = ctx;
 	const struct settings *conf = s->set->conf;
-	bool known = s->lookup_error[0] != '\0';
+	bool known = s->lookup_error[0] != '\0', first = s->n_addrs == 0;
 
 	s->resolver = NULL;
 	s->lookup_error[0] = '\0';
@@ -71,6 +71,12 @@ on_resolved(void *ctx, const struct svip_addr *list, int n, const char *why)
 	s->good = 0;
 	s->stale = false;
 	s->name.again = SVIP_LONG_AGO;
+	if (!first)
+		return;
+	/* Connect at once: a master that has restarted with svipd can't be checked before that. */
+	for (int k = 0; k < QUERIES; k++)
+		rkeep_retry(&s->query[k].keep);
+	rkeep_retry(&s->sub);
 }
 
 static void

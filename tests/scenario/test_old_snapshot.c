@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The master restarts from a snapshot whose replication id no replica knows. If svipd restarts too,
- * it has no samples of that master either.
+ * The master restarts from an old snapshot, and the usual evidence is missing: no replica knows the
+ * snapshot's replication id, or svipd has restarted too and has no samples.
  */
 #include "scenario.h"
 
@@ -98,4 +98,15 @@ STORY(a_replica_of_another_master_does_not_replace_a_complete_snapshot)
 	run(10000);
 	never(DISTRUSTED);
 	CHECK(holder() == A && lost_writes() == 0);
+}
+
+/* The new svipd resumes the lease, so clients write until it has asked the Sentinels. */
+STORY(a_restart_within_the_lease_is_checked_as_soon_as_the_sentinels_names_have_resolved)
+{
+	start(.names = true, .sentinel_names = true);
+	restart_redis_and_svipd(A, 300);
+	expect(50, DISTRUSTED);
+	run(20000);
+	BETWEEN(lost_writes(), 0, 5);
+	CHECK(healthy() && holder() != A);
 }
