@@ -187,11 +187,15 @@ find_fault_without_holder(const struct context *d, int instance, svip_ms now)
 		f = find_redis_fault(d, instance, master, now);
 	if (f.text != NULL)
 		return f;
-	/* If its svipd has not reported a hang, it was paused, which the pings show only later. */
-	if (named.silent)
-		return (struct fault){ text_of("the master, %s, does not answer the Sentinels",
-			                   text_host(named.master)),
-			{ named.alive, master != -1 && is_heard(&d->core, master, now) } };
+	if (named.silent) {
+		f.text = text_of(
+		    "the master, %s, does not answer the Sentinels", text_host(named.master));
+		f.start.at = named.alive;
+		/* Its svipd has reported no hang, so it was paused, which the pings show late. */
+		if (master != -1 && is_heard(&d->core, master, now))
+			f.start = (struct outage_start){ named.alive + SENTINEL_PING_MS, true };
+		return f;
+	}
 	for (int node = 0; node < d->core.conf.n_nodes; node++) {
 		bool may_hold = master == -1 || master == node;
 
