@@ -40,6 +40,32 @@ advise_start(struct cause *c)
 	    c->next);
 }
 
+/*
+ * Writes the next step for a local Redis that is busy with a script. SHUTDOWN NOSAVE discards data,
+ * so it is advised only while the master is on another node, which holds the VIP.
+ */
+static void
+advise_on_script(struct cause *c)
+{
+	struct master_view named = report_master(c->report, c->index);
+	int self = c->core->conf.self, holder = core_holder(c->core, c->index, c->report->now);
+	bool served_elsewhere =
+	    named.majority && !named.lost && holder == named.node && holder != -1 && holder != self;
+	const char *cli = cause_cli(c, CLI_REDIS), *otherwise = "";
+
+	if (named.me)
+		otherwise = ", or for Sentinel's failover";
+	else if (cause_has_lost_writes(c->report, c->index, self))
+		otherwise = ", because this Redis may have writes that the master lacks";
+	else if (served_elsewhere)
+		otherwise = text_of(
+		    ", or end this Redis with «%s SHUTDOWN NOSAVE» and start it again; it then copies the data of the master, %s",
+		    cli, text_host(named.master));
+	cause_next(c,
+	    "«%s SCRIPT KILL» (or FUNCTION KILL); a script that has already written can't be killed: wait for it%s",
+	    cli, otherwise);
+}
+
 /* Reports that the local Redis answers with an error, or not at all. */
 bool
 cause_redis_says(struct cause *c)
@@ -81,9 +107,7 @@ cause_redis_says(struct cause *c)
 		    "the local Redis, %s, is still loading its data and does not serve clients yet",
 		    redis);
 	case ERROR_BUSY:
-		cause_next(c,
-		    "«%s SCRIPT KILL» (or FUNCTION KILL); a script that has already written can't be killed: wait for it, or for Sentinel's failover",
-		    cli);
+		advise_on_script(c);
 		return cause_say(c, "the local Redis, %s, refuses all commands: %s", redis, said);
 	case ERROR_REFUSED:
 		advise_start(c);

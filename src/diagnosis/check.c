@@ -280,6 +280,17 @@ put_steady(struct table *t, const struct report *r)
 		    strerror(-s->schedule));
 }
 
+/* Returns true if a local Redis answers every command with this error, as a busy one does. */
+static bool
+refuses_everything(const struct report *r, const char *error)
+{
+	CORE_EACH(i, r->core) {
+		if (strcmp(r->slot[i].errors->redis_error, error) == 0)
+			return true;
+	}
+	return false;
+}
+
 static void
 put_writes(struct table *t, const struct report *r)
 {
@@ -289,6 +300,8 @@ put_writes(struct table *t, const struct report *r)
 		put(t, "hold-writes", OK, NULL, "off in the configuration");
 	else if (error == NULL)
 		put(t, "hold-writes", OK, NULL, "the local Redis has not refused to pause writes");
+	else if (refuses_everything(r, error))
+		put(t, "hold-writes", OK, NULL, "not tested: the local Redis refuses all commands");
 	else
 		put(t, "hold-writes", DEGRADED,
 		    "Redis 6.2 or later, and the permissions +client|pause +client|unpause for redis-user",
@@ -366,6 +379,25 @@ put_peers(struct table *t, const struct report *r)
 	}
 }
 
+static const char host_first[] = "this follows from its host being unreachable; see to that first";
+
+/* A host that has never been heard may well be up, behind a firewall that drops everything. */
+static bool
+has_gone_down(const struct report *r, int node)
+{
+	return node != -1 && cause_host_is_down(r, node) &&
+	       r->core->peer[node].heard != SVIP_LONG_AGO;
+}
+
+static bool
+follows_from_its_host(const struct cause *c)
+{
+	if (c->code == CODE_SENTINEL_SILENT)
+		return has_gone_down(
+		    c->report, master_view_node(c->set, &c->set->sentinel[c->index]));
+	return c->code == CODE_PEER_SILENT && has_gone_down(c->report, c->index);
+}
+
 /*
  * Adds a row for each peer that cannot be reached over TCP. That would otherwise go unnoticed until
  * `config`, `key rotate` or --cluster needs the peer channel. Frees `diff`.
@@ -378,7 +410,15 @@ put_channel(struct table *t, const struct report *r, json_t *diff)
 	size_t i;
 
 	json_array_foreach(json_object_get(diff, "nodes"), i, n) {
-		if (json_unpack(n, "{s:s, s:s}", "node", &node, "error", &error) == 0)
+		struct svip_addr addr;
+
+		if (json_unpack(n, "{s:s, s:s}", "node", &node, "error", &error) != 0)
+			continue;
+		if (svip_addr_parse(node, &addr) &&
+		    has_gone_down(r, svip_addr_find(&addr, r->set->node, r->set->n_nodes)))
+			put(t, "peer-channel", DEGRADED, host_first,
+			    "%s can't be queried (config, --cluster)", node);
+		else
 			put(t, "peer-channel", DEGRADED,
 			    text_of("allow TCP port %u between the nodes", r->set->port),
 			    "%s can't be queried (config, --cluster): %s", node, error);
@@ -399,7 +439,8 @@ put_causes(struct table *t, const struct report *r)
 		if (c->severity == CAUSE_NOTE)
 			add_note(t, name, c->text, c->next, NULL);
 		else
-			add_row(t, name, (enum grade)c->severity, c->next, c->text);
+			add_row(t, name, (enum grade)c->severity,
+			    follows_from_its_host(c) ? host_first : c->next, c->text);
 	}
 }
 

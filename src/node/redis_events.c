@@ -43,6 +43,13 @@ count_break(int instance, svip_ms now)
 	b->until = now + BREAKS_APART_MS;
 }
 
+/* Returns true if the error is about Redis' present state, and not about the command. */
+static bool
+is_passing(const char *error)
+{
+	return strncmp(error, "BUSY ", 5) == 0 || strncmp(error, "LOADING ", 8) == 0;
+}
+
 static void
 on_role(int instance, svip_ms asked, bool master, enum reply_fault fault, enum conn_error code,
     const char *text)
@@ -73,6 +80,8 @@ on_role(int instance, svip_ms asked, bool master, enum reply_fault fault, enum c
 		master_of(instance)->pause.login_failed = false;
 		slot_error_set(s->errors->writes_error, "");
 	}
+	if (is_passing(s->errors->writes_error) && strcmp(s->errors->writes_error, text) != 0)
+		slot_error_set(s->errors->writes_error, "");
 	slot_error_set(s->errors->redis_error, text);
 	/* Write only on a change, so that an unused memory page stays unallocated. */
 	if (s->errors->redis_error_code != code)

@@ -153,3 +153,34 @@ STORY(the_advice_for_a_peer_that_was_never_heard_mentions_nodes)
 	run(30000);
 	SAYS(svipctl_status(A), "!`nodes`");
 }
+
+/* ---- a host that is off ---- */
+
+STORY(check_blames_no_firewall_for_a_host_that_has_gone_down)
+{
+	start();
+	power_off(C);
+	run(25000);
+	SAYS(svipctl(A, "check"), "host 10.0.0.13 unreachable*sentinel-silent");
+	SAYS(svipctl(A, "check"), "!firewall");
+}
+
+/* ---- a script that cannot be killed ---- */
+
+STORY(the_advice_for_a_busy_redis_changes_once_it_has_been_replaced)
+{
+	start();
+	for (enum user u = BY_SVIPD; u <= BY_CLIENT; u++)
+		refuse(A, REDIS_PORT, u, "", "BUSY Redis is busy running a script.");
+	run(12000);
+	SAYS(svipctl_status(A), "SCRIPT KILL*or for Sentinel's failover");
+	SAYS(svipctl_status(A), "!SHUTDOWN");
+	expect(40000, "host.[BC] takes the VIP");
+	run(12000);
+	SAYS(svipctl_status(A), "SCRIPT KILL*SHUTDOWN NOSAVE");
+	SAYS(svipctl_status(A), "!Sentinel's failover");
+	SAYS(svipctl(A, "check"), "!Redis 6.2 or later, and the permissions");
+	crash_redis(A);
+	run(12000);
+	SAYS(svipctl(A, "status"), "!BUSY");
+}
