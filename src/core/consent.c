@@ -238,13 +238,14 @@ consent_news(struct core *c, int i, int sentinel, enum sentinel_news news, bool 
 
 	switch (news) { /* GCOV_EXCL_BR_LINE: a closed set */
 	case NEWS_ELECTED:
-		if (consent_early(in)) /* a new failover; let the current hold expire */
+		if (consent_holds_for_promotion(
+		        in)) /* a new failover; let the current hold expire */
 			return;
 		consent_end(in);
 		n->leader = sentinel;
 		return;
 	case NEWS_SELECTED:
-		if (sentinel != n->leader || consent_early(in))
+		if (sentinel != n->leader || consent_holds_for_promotion(in))
 			return;
 		consent_end(in);
 		n->chosen = me;
@@ -302,15 +303,37 @@ promoted(const struct core *c, const struct instance *in, svip_ms now)
 	/* GCOV_EXCL_BR_STOP */
 }
 
+/* Returns true if a peer may still hold by this node's grant, at the failover's epoch or later. */
 static bool
-may_ask(const struct core *c, const struct instance *in, svip_ms now)
+has_granted_to_rival(const struct consent *n, svip_ms now)
+{
+	return now < n->bar && n->epoch <= n->given_epoch;
+}
+
+/* Returns true if the failover that chose this node's Redis allows a request for consent. */
+static bool
+may_request_for_promotion(const struct core *c, const struct instance *in, svip_ms now)
 {
 	const struct consent *n = &in->consent;
 
-	return n->quorum && now - n->chosen_at < LEASES * c->conf.terms.lease_ms &&
-	       !overtaken(c, in) && !(now < n->bar && n->epoch <= n->given_epoch) && in->link_up &&
-	       now >= in->conflict_until && now >= in->retry_at && !c->stopping &&
-	       may_move(c, in, now);
+	/* 1. The Sentinel that chose this node's Redis must be able to reach a majority. */
+	if (!n->quorum)
+		return false;
+
+	/* 2. Its choice must be recent, and must still stand. */
+	if (now - n->chosen_at >= LEASES * c->conf.terms.lease_ms || overtaken(c, in))
+		return false;
+
+	/* 3. The request must not take the addresses from a peer that has this node's grant. */
+	if (has_granted_to_rival(n, now))
+		return false;
+
+	/* 4. This node must be able to add the addresses, and must not be about to stop. */
+	if (!in->link_up || now < in->conflict_until || now < in->retry_at || c->stopping)
+		return false;
+
+	/* 5. The configuration and the modes must allow a move. */
+	return may_move(c, in, now);
 }
 
 /*
@@ -323,7 +346,7 @@ promotion_ready(struct core *c, int i, svip_ms now, svip_ms *due, struct core_ac
 	struct instance *in = &c->inst[i];
 	struct consent *n = &in->consent;
 
-	if (!may_ask(c, in, now)) {
+	if (!may_request_for_promotion(c, in, now)) {
 		if (n->quorum)
 			consent_end(in);
 		return false;
@@ -346,7 +369,7 @@ promotion_ready(struct core *c, int i, svip_ms now, svip_ms *due, struct core_ac
 }
 
 bool
-consent_early(const struct instance *in)
+consent_holds_for_promotion(const struct instance *in)
 {
 	return in->consent.holds && in->take_reason == WHY_ALL_GRANTED;
 }
@@ -491,13 +514,23 @@ question(const struct core *c, const struct instance *in, svip_ms now)
  * the address of its Redis.
  */
 static bool
-challenges(const struct core *c, const struct instance *in, uint64_t epoch, svip_ms now)
+is_rival_master(const struct core *c, const struct instance *in, uint64_t epoch, svip_ms now)
 {
 	const struct consent *n = &in->consent;
 
-	if (in->role_master || (n->named && !in->role_other) ||
-	    (n->chosen && now - n->chosen_at < PROMOTION_MS))
+	/* 1. The local Redis says that it is a master. */
+	if (in->role_master)
 		return true;
+
+	/* 2. A majority named this node last, and its Redis has not reported another role. */
+	if (n->named && !in->role_other)
+		return true;
+
+	/* 3. A Sentinel has just chosen the local Redis, and is about to promote it. */
+	if (n->chosen && now - n->chosen_at < PROMOTION_MS)
+		return true;
+
+	/* 4. Some Sentinel reports this node as master at a newer epoch than the peer's. */
 	for (int s = 0; s < c->conf.n_sentinels; s++) {
 		const struct view *v = &in->view[s];
 
@@ -515,6 +548,16 @@ goes_first(const struct instance *in, const struct peer_instance *q)
 	       (in->claim_id != 0 && in->claim_epoch >= q->want_epoch);
 }
 
+/* Only a request to keep the addresses is ever refused. One for a promotion gets no answer. */
+static bool
+must_refuse(
+    const struct core *c, const struct instance *in, const struct peer_instance *q, svip_ms now)
+{
+	if (!q->want_keep)
+		return false;
+	return !may_consent(c, in, now) || is_rival_master(c, in, q->want_epoch, now);
+}
+
 bool
 consent_answer(const struct core *c, struct instance *in, svip_ms now)
 {
@@ -522,16 +565,24 @@ consent_answer(const struct core *c, struct instance *in, svip_ms now)
 	struct consent *n = &in->consent;
 	bool refuses;
 
+	/* 1. A refusal ends with the request. A grant stays. */
 	if (q == NULL) {
-		n->given = n->refuses ? 0 : n->given;
+		if (n->refuses)
+			n->given = 0;
 		n->refuses = false;
 		return false;
 	}
-	refuses =
-	    q->want_keep && (!may_consent(c, in, now) || challenges(c, in, q->want_epoch, now));
-	if ((q->want_id == n->given && refuses == n->refuses) ||
-	    (!q->want_keep && goes_first(in, q)))
+
+	/* 2. The heartbeats may have the right answer already. */
+	refuses = must_refuse(c, in, q, now);
+	if (q->want_id == n->given && refuses == n->refuses)
 		return false;
+
+	/* 3. A promoted peer must wait if this node's own request or claim has priority. */
+	if (!q->want_keep && goes_first(in, q))
+		return false;
+
+	/* 4. Answer. A node that grants drops its own request and claim, and is barred. */
 	n->given = q->want_id;
 	n->refuses = refuses;
 	if (refuses)
@@ -548,7 +599,8 @@ consent_answer(const struct core *c, struct instance *in, svip_ms now)
 bool
 consent_wanted(const struct core *c, const struct instance *in, svip_ms now)
 {
-	const struct peer_instance *q = consent_early(in) ? NULL : question(c, in, now);
+	const struct peer_instance *q =
+	    consent_holds_for_promotion(in) ? NULL : question(c, in, now);
 
 	/*
 	 * Ignore the request that this node granted last: it expired before this node could

@@ -9,6 +9,35 @@
 
 #include <svip/core.h>
 
+/*
+ * What a hold rests on. consent.holds says that it has no lease, and consent.ordered that the time
+ * in the kernel (lease_end) comes from the peers' grants. A node that holds nothing has neither.
+ *
+ *              holds  ordered  the node
+ *   LEASED     no     no       has a lease, and the kernel has a time from that lease
+ *   EXTENDED   no     yes      still has a lease, but grants have extended the hold beyond it
+ *   AWAITING   yes    no       has lost its lease, and may use the kernel's time to get grants
+ *   KEEPING    yes    yes      holds by grants to keep the addresses
+ *   PROMOTED   yes    yes      holds by grants to its promotion: consent_holds_for_promotion()
+ *
+ * decide.c makes all changes:
+ *
+ *              all peers grant            the lease expires   a lease is renewed or obtained
+ *   no hold    KEEPING or PROMOTED        -                   LEASED
+ *   LEASED     EXTENDED                   AWAITING (1)        LEASED
+ *   EXTENDED   EXTENDED                   KEEPING (1)         LEASED
+ *   AWAITING   KEEPING                    -                   LEASED (2)
+ *   KEEPING    KEEPING                    -                   LEASED (2)
+ *   PROMOTED   PROMOTED, or KEEPING (3)   -                   LEASED (2)
+ *
+ *   (1) Only if consent_keeps().
+ *   (2) Only under the conditions for a node that holds nothing (doc/SAFETY.md, "Take").
+ *   (3) If the request was one to keep the addresses.
+ *
+ * A restarted svipd continues LEASED as it is, and never PROMOTED. It continues the others as
+ * KEEPING (record() in node/addresses.c).
+ */
+
 /* ---- the node that the Sentinels named last ---- */
 
 /* Updates consent.named: whether a majority named this node last. Call it before each decision. */
@@ -36,7 +65,7 @@ void consent_news(struct core *, int instance, int sentinel, enum sentinel_news,
 void consent_quorum(struct instance *, int sentinel, bool yes, svip_ms now);
 
 /* Returns true if this node holds by consent to its promotion (take-at = "promotion"). */
-bool consent_early(const struct instance *);
+bool consent_holds_for_promotion(const struct instance *);
 
 /* Returns true and sets *why if a hold by consent to a promotion must end now. */
 bool consent_over(const struct core *, const struct instance *, svip_ms now, enum core_reason *why);

@@ -300,7 +300,7 @@ proctype sentinel(byte i)
 #define YIELD(e) \
 	:: d_step { claim[e] && name[e] != x && MAY_YIELD && !(yields[e] & (1 << x)) -> COUNTS(e) PROMISE(e) }
 
-/* take() */
+/* acquire_by_lease() */
 #ifdef M_ONE_YIELD
 #define ALL_YIELDED(e) (claim[e] && yields[e] != 0)
 #else
