@@ -31,6 +31,16 @@ clients_found_by(const struct core *core, const struct clients *about, int node,
 	return f->at != 0 && now - f->at < STALE_MS && node != about->holder ? f : NULL;
 }
 
+enum clients_word
+clients_expected_at(const struct core *core, const struct clients *about, int node, svip_ms now)
+{
+	const struct clients_found *f = &about->peer[node];
+
+	if (node == core->conf.self)
+		return (enum clients_word)about->own.here;
+	return f->at != 0 && now - f->at < STALE_MS ? (enum clients_word)f->here : CLIENTS_UNKNOWN;
+}
+
 static int
 uses_interface(const struct clients_found *f)
 {

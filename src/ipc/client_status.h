@@ -57,7 +57,8 @@ struct clients_found {
 	uint8_t word, address, failures, ever; /* ever: a set of CLIENTS_REACHED* bits */
 	/*
 	 * What would keep clients out if that node held the VIP (enum clients_word), and the index
-	 * of the affected address.
+	 * of the affected address. CLIENTS_REFUSED: nothing listens there. CLIENTS_UNREACHABLE: the
+	 * VIP is configured on the wrong interface, which 1.0.0 and earlier neither say nor heed.
 	 */
 	uint8_t here, here_address;
 	/* These are an enum node_redis and an enum node_obstacle (node_report.h). */
@@ -105,6 +106,10 @@ int clients_use_interface(const struct core *, const struct clients *);
 
 /* Returns a node's result if it is recent and that node is not the holder, or else NULL. */
 const struct clients_found *clients_found_by(
+    const struct core *, const struct clients *, int node, svip_ms now);
+
+/* Returns what clients would get if this node held the VIP, by its own recent report. */
+enum clients_word clients_expected_at(
     const struct core *, const struct clients *, int node, svip_ms now);
 
 #endif

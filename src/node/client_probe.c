@@ -287,7 +287,7 @@ ask(struct context *d, int instance)
  * all, the result is unknown: it may be a container's published port.
  */
 static void
-look_here(struct slot *slot)
+look_for_listener(struct slot *slot)
 {
 	const struct set_instance *conf = slot->conf;
 	struct clients_found *f = &slot->clients.own;
@@ -300,6 +300,18 @@ look_here(struct slot *slot)
 		f->here = there < 0 ? CLIENTS_UNKNOWN : there > 0 ? CLIENTS_FINE : CLIENTS_REFUSED;
 		f->here_address = (uint8_t)i;
 	}
+}
+
+/* The subnets only suggest that the VIP is on the wrong interface. The probes must confirm it. */
+static void
+look_here(struct context *d, int instance)
+{
+	struct clients *about = &d->slot[instance].clients;
+
+	look_for_listener(&d->slot[instance]);
+	if (about->own.here != CLIENTS_REFUSED && clients_use_interface(&d->core, about) == 0 &&
+	    vip_network(instance).apart)
+		about->own.here = CLIENTS_UNREACHABLE;
 }
 
 /* ---- scheduling ---- */
@@ -349,7 +361,7 @@ client_probe_tick(void)
 
 		if (!d->core.inst[s].used || now < d->slot[s].clients.next)
 			continue;
-		look_here(&d->slot[s]);
+		look_here(d, s);
 		/*
 		 * Find out whether another host has the VIP. With `observe` another program manages
 		 * it, so look at the cached list of local addresses.

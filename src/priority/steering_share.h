@@ -33,6 +33,7 @@ enum steering_flag {
 	/* Its Redis has masterauth, or has none. Neither: that is unknown. */
 	STEERING_MASTERAUTH = 1 << 10,
 	STEERING_NO_MASTERAUTH = 1 << 11,
+	STEERING_DISABLED = 1 << 12, /* a command that Sentinel needs is disabled in its Redis */
 };
 
 /* The flags' bits from this one up hold the seconds of writes that the node's Redis lacks. */

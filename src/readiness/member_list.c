@@ -116,13 +116,12 @@ member_list_update(const struct member_list *previous, const struct survey *f,
 		memcpy(next, previous, member_list_size(previous));
 	if (s == NULL)
 		return;
-	facts_for_plan(f, s, FACTS_IF_DEAD, &facts);
+	facts_for_report(f, s, &facts);
 	if (answers) {
 		next->replid = f->replid;
 		next->needed = facts.needed;
 	}
 	facts.needed = next->needed;
-	facts.tolerated = DIFFERENCE_DOUBT;
 	plan_make(&facts, &plan);
 	next->list_refused = plan.verdict == PLAN_TWICE || plan.verdict == PLAN_UNLISTED;
 	next->n = 0;
@@ -146,6 +145,8 @@ member_list_update(const struct member_list *previous, const struct survey *f,
 		r->down = readiness_is_silent(&p->listed);
 		r->obstacle = plan_obstacle(&facts, p);
 		if (r->link == OBSTACLE_UNKNOWN && obstacle_is_lack_of_data(r->obstacle))
+			r->obstacle = OBSTACLE_UNKNOWN;
+		if (!r->down && r->obstacle == OBSTACLE_SILENT && !replica_has_failed_query(p))
 			r->obstacle = OBSTACLE_UNKNOWN;
 		if (r->down && facts_cannot_save(f, p))
 			r->obstacle = OBSTACLE_DISK;

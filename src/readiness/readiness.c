@@ -21,6 +21,13 @@ readiness_refuse(struct readiness *v, enum cause_code cause, const char *text, c
 }
 
 static bool
+refuse_own_node(const char *why, struct readiness *v)
+{
+	return readiness_refuse(v, CODE_NODE_UNFIT,
+	    text_of("this node could not take the address: %s", why), "«svipctl status»");
+}
+
+static bool
 check_nodes(const struct survey *f, struct readiness *v)
 {
 	if (f->handover_runs)
@@ -30,9 +37,7 @@ check_nodes(const struct survey *f, struct readiness *v)
 		return readiness_refuse(
 		    v, CODE_NO_HOLDER, "no node reports holding the address", "«svipctl why»");
 	if (!f->holds && f->node[f->self].unfit != NULL)
-		return readiness_refuse(v, CODE_NODE_UNFIT,
-		    text_of("this node could not take the address: %s", f->node[f->self].unfit),
-		    "«svipctl status»");
+		return refuse_own_node(f->node[f->self].unfit, v);
 	if (!f->holds && f->node[f->self].refuses_clients)
 		return readiness_refuse(v, CODE_NODE_UNFIT,
 		    "if this node held the VIP, clients would be refused: nothing would listen at that address",
@@ -354,39 +359,28 @@ readiness_check_answer(const struct survey *f, const struct svip_host *host, str
 
 	if (!f->automatic || own == NULL || own->answered)
 		return true;
-	v->difference = own->profile != NULL && own->profile->login_refused;
+	if (!replica_has_failed_query(own)) {
+		v->pending = true;
+		return readiness_refuse(v, CODE_MEASURING,
+		    text_of("waiting for the first answer of the replica %s", text_host(host)),
+		    "try again");
+	}
+	v->difference = own->profile->login_refused;
 	return readiness_refuse(v, CODE_REPLICA_UNREACHABLE,
 	    text_of("svipd cannot query the replica %s: %s; so it could not fail over to it",
-	        text_host(host),
-	        own->profile != NULL && own->profile->error[0] != '\0' ? own->profile->error
-	                                                               : "no answer"),
-	    next_for_info(f, host, own->profile,
-	        "every node must be able to log in to every Redis and run INFO there: check the firewall, and that replica's bind, TLS and ACL settings"));
+	        text_host(host), own->profile->error),
+	    next_for_info(f, host, own->profile, DIFFERENCE_UNQUERIED));
 }
 
-/*
- * Checks that each replica that may be promoted would serve clients. If nothing would listen at the
- * VIP there, that node reports the problem itself.
- */
+/* Checks that each replica that may be promoted would serve clients. */
 static bool
 check_outcomes(const struct survey *f, const struct plan_facts *facts, const struct plan *plan,
     struct readiness *v)
 {
 	for (int i = 0; i < facts->n; i++) {
-		int node = facts->replica[i].node;
-
-		if ((plan_outcomes(plan) >> i & 1) == 0)
-			continue;
-		if (facts->replica[i].differs >= DIFFERENCE_REFUSES_WRITES)
+		if ((plan_outcomes(plan) >> i & 1) != 0 &&
+		    facts->replica[i].differs > DIFFERENCE_TOLERATED)
 			return readiness_refuse_difference(f, &facts->replica[i], v);
-		if (node == -1 || !f->node[node].refuses_clients)
-			continue;
-		v->note = true;
-		return readiness_refuse(v, CODE_NODE_UNFIT,
-		    text_of(
-		        "Sentinel could promote the replica on %s, where clients would be refused: nothing would listen at the VIP",
-		        text_addr(&f->node[node].addr)),
-		    "run «svipctl status» on that node");
 	}
 	return true;
 }
@@ -491,52 +485,60 @@ check_takeover(const struct survey *f, const struct survey_sentinel *s, struct r
 	return false;
 }
 
+/* Checks that the local Redis has stored the data of its last resynchronisation. */
+static bool
+check_stored(const struct replica *own, struct readiness *v)
+{
+	if (!replica_awaits_aof(own))
+		return true;
+	if (own->aof_fails)
+		return readiness_refuse(v, CODE_REPLICA_PERSISTENCE,
+		    "the local Redis fails to write a new append-only file, so a restart may load old data",
+		    "check its log, its free memory, and the free space of its directory");
+	return readiness_refuse(v, CODE_REPLICA_PERSISTENCE,
+	    "the local Redis may be writing its first append-only file: until that is complete, a restart would load old data",
+	    "wait; to see the progress: «INFO persistence»");
+}
+
 /*
- * On a standby: checks that no difference from the master rules the local Redis out, and that it
- * has stored the data of its last resynchronisation.
+ * Checks that the plan has no obstacle for the local Redis. Those of its link and its data have
+ * been checked before, with more exact messages. Priority 0 is deliberate.
  */
+static bool
+check_eligible(const struct survey *f, const struct plan_facts *facts, const struct replica *own,
+    struct readiness *v)
+{
+	enum obstacle obstacle = plan_obstacle(facts, own);
+
+	if (obstacle == OBSTACLE_SILENT)
+		return readiness_check_answer(f, &own->listed.host, v);
+	if (obstacle != OBSTACLE_DIFFERS && obstacle != OBSTACLE_UNFIT)
+		return true;
+	if (own->differs > DIFFERENCE_TOLERATED)
+		return readiness_refuse_difference(f, own, v);
+	return refuse_own_node(own->unfit, v);
+}
+
+/* On a standby: checks that the local Redis could take over, and could be restarted. */
 static bool
 check_own(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
 {
 	static struct plan_facts facts;
 
-	facts_for_plan(f, s, FACTS_LIVE, &facts);
+	facts_for_report(f, s, &facts);
 	for (const struct replica *r = facts.replica; r < facts.replica + facts.n; r++) {
-		if (!svip_host_same(&r->listed.host, &f->own))
-			continue;
-		if (plan_obstacle(&facts, r) == OBSTACLE_DIFFERS)
-			return readiness_refuse_difference(f, r, v);
-		if (replica_awaits_aof(r))
-			return readiness_refuse(v, CODE_REPLICA_PERSISTENCE,
-			    r->aof_fails
-			        ? "the local Redis fails to write a new append-only file, so a restart may load old data"
-			        : "the local Redis may be writing its first append-only file: until that is complete, a restart would load old data",
-			    r->aof_fails
-			        ? "check its log, its free memory, and the free space of its directory"
-			        : "wait; to see the progress: «INFO persistence»");
+		if (svip_host_same(&r->listed.host, &f->own) &&
+		    (!check_eligible(f, &facts, r, v) || !check_stored(r, v)))
+			return false;
 	}
 	return true;
-}
-
-/* Returns the greatest min-replicas-to-write of the master and of its possible successors. */
-int
-readiness_min_replicas(const struct survey *f)
-{
-	int most = f->min_replicas;
-
-	for (const struct replica *r = f->answer; r < f->answer + f->n_answers; r++) {
-		if (r->listed.priority != 0 && r->min_replicas > most &&
-		    facts_connected(f, &r->listed.host) != NULL)
-			most = r->min_replicas;
-	}
-	return most;
 }
 
 bool
 readiness_check_min_replicas(const struct survey *f, struct readiness *v)
 {
 	/* Subtract one replica: it is promoted, or goes down with this host. */
-	int remaining = readiness_count_in_sync(f) - 1, needed = readiness_min_replicas(f);
+	int remaining = readiness_count_in_sync(f) - 1, needed = facts_min_replicas(f);
 
 	if (remaining >= needed || needed == 0)
 		return true;

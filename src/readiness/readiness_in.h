@@ -15,7 +15,6 @@ bool readiness_check_majority(const struct survey *f, struct readiness *v);
 bool readiness_check_sync(
     const struct survey *f, const struct svip_host *replica, const char *who, struct readiness *v);
 bool readiness_check_min_replicas(const struct survey *f, struct readiness *v);
-int readiness_min_replicas(const struct survey *f);
 bool readiness_check_master(const struct survey *f, struct readiness *v);
 bool readiness_check_enabled(const struct survey *f, struct readiness *v);
 bool readiness_check_pause(const struct survey *f, struct readiness *v);

@@ -38,7 +38,8 @@ scenario_stories = \
 	%D%/test_stale_replicas.c \
 	%D%/test_status.c \
 	%D%/test_steering.c \
-	%D%/test_triggers.c
+	%D%/test_triggers.c \
+	%D%/test_verdict.c
 
 include tests/scenario/search/local.mk
 

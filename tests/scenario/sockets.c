@@ -12,6 +12,7 @@
 #include "net/tcp.h"
 #include "node.h"
 #include "os/clock.h"
+#include "vip/vip.h"
 
 static int64_t timer_us = NEVER;
 static int64_t alarm_us[FD_LINKS - FD_SCRIPTS]; /* 0: unused */
@@ -244,7 +245,17 @@ fake_recvmsg(struct msghdr *m)
 int
 listen_probe_at(const struct svip_addr *addr, uint16_t port)
 {
-	return world->redis[this_host].running ? 1 : -1;
+	if (!world->redis[this_host].running)
+		return -1;
+	return world->host[this_host].bound_to_own_address ? 0 : 1;
+}
+
+struct vip_network
+vip_network(int instance)
+{
+	if (world->host[this_host].wrong_interface)
+		return (struct vip_network){ .device = "eth0", .other = "eth1", .apart = true };
+	return (struct vip_network){ .device = "eth0" };
 }
 
 int

@@ -131,12 +131,6 @@ vip_deaf(int i)
 	return 0;
 }
 
-struct vip_network
-vip_network(int i)
-{
-	return (struct vip_network){ .device = "eth0" };
-}
-
 void
 vip_fini(bool leave)
 {

@@ -330,7 +330,7 @@ a_replica_must_persist_if_the_master_does(void **state)
 static void
 a_replica_must_be_able_to_write_its_files(void **state)
 {
-	GRADE(pair.disk_error = true, DOUBT);
+	GRADE(pair.disk_error = true, REFUSES_WRITES);
 	says("replica-disk", "cannot write its RDB file", "BGSAVE");
 }
 
@@ -348,6 +348,40 @@ missing_keyspace_events_are_a_note(void **state)
 	GRADE(EVENTS("xE", "AKE"), NONE);
 	GRADE(EVENTS("", "AKE"), NONE);
 	GRADE(EVENTS("A", ""), NONE);
+}
+
+static void
+a_replica_needs_enough_replicas_of_its_own(void **state)
+{
+	GRADE((pair.defects.min_replicas = 1, pair.defects.followers = 1), NONE);
+	GRADE((pair.defects.min_replicas = 2, pair.defects.followers = 1), REFUSES_WRITES);
+	says("min-replicas", "has min-replicas-to-write 2, but would have 1 replica:",
+	    "CONFIG SET min-replicas-to-write 1");
+}
+
+static void
+what_the_replicas_node_reports_counts(void **state)
+{
+	static const char next[] = "on 10.0.0.12, svipctl status";
+
+	GRADE(pair.defects.not_listening = true, REFUSES_WRITES);
+	says("node-unfit", "nothing would listen at the VIP", next);
+	GRADE(pair.defects.wrong_interface = true, REFUSES_WRITES);
+	says("node-unfit", "on the wrong interface", next);
+	GRADE(pair.defects.command_disabled = true, REFUSES_WRITES);
+	says("node-unfit", "Sentinel could not promote it", next);
+	GRADE(pair.defects.no_quorum = true, REFUSES_WRITES);
+	says("node-unfit", "no majority of the Sentinels", next);
+	GRADE(pair.defects.mover_fails = true, DOUBT);
+	says("node-unfit", "mover is failing", next);
+	GRADE((pair.defects.not_listening = true, pair.promotable = false), NONE);
+}
+
+static void
+a_replica_that_cannot_be_queried_is_in_doubt(void **state)
+{
+	GRADE((pair.defects.unqueried = true, strcpy(replica.error, "NOPERM")), DOUBT);
+	says("replica-unreachable", "svipd cannot query it: NOPERM", "run INFO there");
 }
 
 static void
@@ -377,6 +411,9 @@ main(void)
 		cmocka_unit_test(a_replica_must_persist_if_the_master_does),
 		cmocka_unit_test(a_replica_must_be_able_to_write_its_files),
 		cmocka_unit_test(missing_keyspace_events_are_a_note),
+		cmocka_unit_test(a_replica_needs_enough_replicas_of_its_own),
+		cmocka_unit_test(what_the_replicas_node_reports_counts),
+		cmocka_unit_test(a_replica_that_cannot_be_queried_is_in_doubt),
 		cmocka_unit_test(the_most_serious_difference_comes_first),
 	};
 

@@ -383,8 +383,11 @@ what_the_other_nodes_report_counts(void **state)
 	assert_non_null(
 	    strstr(survey.aspect[READINESS_COMMANDS].text, "on 10.0.0.13 has no CONFIG"));
 	EXPECT(f.node[1].refuses_clients = true, "node-unfit", "node-unfit");
-	SURVEY(f.node[1].refuses_clients = true, "node-unfit", BLOCKS_BOTH);
-	SURVEY((f.node[1].refuses_clients = true, ALL(replica[0].priority = 200)), "ready", 0);
+	SURVEY((f.node[0].accepts_clients = f.node[1].refuses_clients = true), "node-unfit",
+	    BLOCKS_BOTH);
+	/* No node is known to be better, so a handover would go on. */
+	SURVEY(f.node[1].refuses_clients = true, "node-unfit", BLOCKS_TAKEOVER);
+	SURVEY((f.node[1].refuses_clients = true, ALL(replica[0].priority = 200)), "node-unfit", 0);
 }
 
 static void
