@@ -143,6 +143,7 @@ member_list_update(const struct member_list *previous, const struct survey *f,
 			measure(offsets, f, r);
 		r->row.listed.master &= r->link != OBSTACLE_NONE;
 		r->down = readiness_is_silent(&p->listed);
+		r->just_down = r->down && p->listed.pong_ms <= READINESS_SILENT_MS;
 		r->obstacle = plan_obstacle(&facts, p);
 		if (r->link == OBSTACLE_UNKNOWN && obstacle_is_lack_of_data(r->obstacle))
 			r->obstacle = OBSTACLE_UNKNOWN;

@@ -11,8 +11,9 @@
 
 struct member_replica {
 	struct replica row;
-	bool down;              /* it does not answer Sentinel */
-	bool unreached;         /* it is `down`, but runs: it answers its master */
+	bool down;      /* it does not answer Sentinel */
+	bool unreached; /* it is `down`, but runs: it answers its master */
+	bool just_down; /* it is `down` for so short a time that Sentinel may only be connecting */
 	bool node_decides;      /* only survey_node_unfit() could keep it from taking over */
 	enum obstacle obstacle; /* plan_obstacle(), if the master died now */
 	/* The fields below are as of the master's last answer, so they outlive the master. */

@@ -8,6 +8,9 @@
 
 #include "readiness.h"
 
+/* A replica whose last reply to Sentinel is older than this does not answer. */
+enum { READINESS_SILENT_MS = 5000 };
+
 bool readiness_refuse(
     struct readiness *v, enum cause_code cause, const char *text, const char *next);
 bool readiness_check_election(const struct survey *f, struct readiness *v);

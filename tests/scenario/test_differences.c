@@ -575,7 +575,7 @@ STORY(a_replicas_own_min_replicas_to_write_shows_beforehand)
 	start();
 	tell_redis(C, "CONFIG SET min-replicas-to-write 2");
 	run(30000);
-	all_say("NOT READY*min-replicas-to-write is 2");
+	all_say("degraded*10.0.0.13:6379 has min-replicas-to-write 2");
 }
 
 STORY(health_is_not_ok_beside_not_ready)

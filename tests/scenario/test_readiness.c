@@ -82,6 +82,9 @@ rename_config_on_the_replicas(void)
 {
 	refuse(B, 6379, BY_SVIPD, "CONFIG", UNKNOWN_COMMAND);
 	refuse(C, 6379, BY_SVIPD, "CONFIG", UNKNOWN_COMMAND);
+	/* The fake's reply to this would prove that CONFIG is disabled, and not only renamed. */
+	refuse(B, 6379, BY_SVIPD, "COMMAND LIST", NOPERM);
+	refuse(C, 6379, BY_SVIPD, "COMMAND LIST", NOPERM);
 }
 
 STORY(the_holder_knows_that_config_is_renamed_on_the_replicas)

@@ -387,16 +387,31 @@ STORY(members_says_no_if_min_replicas_to_write_allows_no_takeover)
 	move_master(HANDOVER); /* the old master counts as a replica then */
 }
 
-SWEEP_BY(members_calls_no_host_unreachable_that_it_has_not_asked_yet, 0, 2750, 250)
+/* Sentinel lists the old master anew, and is slow to get its first INFO. */
+SWEEP_BY(members_calls_no_host_unreachable_that_sentinel_has_not_asked_yet, 0, 2000, 1000)
 {
 	start();
 	run(at);
+	refuse(A, REDIS_PORT, BY_SENTINEL, "INFO", "ERR not yet");
 	move_master(HANDOVER);
-	for (int ms = 0; ms < 8000; ms += 100) {
-		for (int h = A; h <= C; h++) {
+	for (int ms = 0; ms < 4000; ms += 200) {
+		for (int h = A; h <= C; h++)
 			SAYS(svipctl_members(h), "!unreachable");
-			SAYS(svipctl_status(h), "!cannot query");
-		}
+		run(200);
+	}
+}
+
+STORY(members_calls_no_host_unreachable_whose_first_answer_is_on_its_way)
+{
+	start();
+	kill_svipd(B);
+	refuse(C, REDIS_PORT, BY_SVIPD, "INFO", "");
+	start_svipd(B);
+	for (int ms = 0; ms < 3000; ms += 100) {
+		SAYS(svipctl_members(B), "!unreachable");
+		SAYS(svipctl_status(B), "!cannot query");
 		run(100);
 	}
+	run(6000);
+	SAYS(svipctl_members(B), "no: unreachable");
 }

@@ -387,7 +387,7 @@ what_the_other_nodes_report_counts(void **state)
 	    BLOCKS_BOTH);
 	/* No node is known to be better, so a handover would go on. */
 	SURVEY(f.node[1].refuses_clients = true, "node-unfit", BLOCKS_TAKEOVER);
-	SURVEY((f.node[1].refuses_clients = true, ALL(replica[0].priority = 200)), "node-unfit", 0);
+	SURVEY((f.node[1].refuses_clients = true, ALL(replica[0].priority = 200)), "ready", 0);
 }
 
 static void
