@@ -165,7 +165,8 @@ def test_refusals_and_failures(make_cluster, record):
     check_script(hosts["h3"], "slave")
     eventually(lambda: c.holders() == {"h3"}, "keepalived has moved the VIP", patience=60)
     output = ansible.play("cutover.yml", fails=True)
-    assert output.count("the dry run disagrees") == 2 and "also manages 10.77.0.80" in output and ansible.changes() == 0
+    assert re.findall(r"^fatal: \[(\w+)\].*the dry run disagrees", output, re.M) in (["h1", "h3"], ["h3", "h1"])
+    assert "also manages 10.77.0.80" in output and ansible.changes() == 0
     web.unlink()
     c.observer.excuse("h1", VIP, "keepalived preempts")
     check_script(hosts["h3"])
