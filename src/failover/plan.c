@@ -130,14 +130,20 @@ plan_blames_difference(const struct plan_facts *f, const struct plan *p)
 {
 	const struct replica *culprit;
 
+	/* 1. These verdicts have explanations of their own. */
 	if (p->culprit == -1 || p->verdict == PLAN_TWICE || p->verdict == PLAN_UNLISTED ||
 	    p->verdict == PLAN_PASSES_OVER)
 		return false;
 	culprit = &f->replica[p->culprit];
-	return p->obstacle[p->culprit] == OBSTACLE_DIFFERS ||
-	       (culprit->twice && culprit->node == -1) ||
-	       (p->obstacle[p->culprit] == OBSTACLE_UNFIT &&
-	           culprit->differs == DIFFERENCE_NO_HOLDER);
+	/* 2. The difference is the obstacle. */
+	if (p->obstacle[p->culprit] == OBSTACLE_DIFFERS)
+		return true;
+	/* 3. The culprit is a replica's second entry, at an address that is no node's. */
+	if (culprit->twice && culprit->node == -1)
+		return true;
+	/* 4. A replica at another port counts as one whose node cannot hold the VIP. */
+	return p->obstacle[p->culprit] == OBSTACLE_UNFIT &&
+	       culprit->differs == DIFFERENCE_NO_HOLDER;
 }
 
 static int
@@ -146,45 +152,79 @@ compare(const struct plan_facts *f, const struct replica *a, const struct replic
 	return dataset_compare(&a->data, &b->data, f->needed.replid);
 }
 
+/* Returns true if some Redis could take the master over from a node that cannot hold the VIP. */
+static bool
+has_later_successor(const struct plan_facts *f)
+{
+	/* A master that has restarted will be a replica. */
+	if (f->restart != NULL)
+		return true;
+	for (const struct replica *r = f->replica; r < f->replica + f->n; r++) {
+		if (r->answered && r->unfit == NULL && (r->priority != 0 || r->blocked))
+			return true;
+	}
+	return false;
+}
+
+/* Returns the eligible replica that has the most writes, or NULL. */
+static const struct replica *
+find_most_advanced(const struct plan_facts *f, const struct plan *p)
+{
+	const struct replica *best = NULL;
+
+	for (int i = 0; i < f->n; i++) {
+		if (p->obstacle[i] != OBSTACLE_NONE)
+			continue;
+		if (best == NULL || compare(f, &f->replica[i], best) > 0)
+			best = &f->replica[i];
+	}
+	return best;
+}
+
 /*
  * Makes a replica eligible although its node cannot hold the VIP, if it has more writes than every
- * eligible one. Some other Redis must be there to take the master over from it.
+ * eligible one. A handover must then be able to move the master on.
  */
 static void
 admit_unfit(const struct plan_facts *f, struct plan *p)
 {
-	const struct replica *best = NULL;
-	bool successor = f->restart != NULL;
+	const struct replica *best = find_most_advanced(f, p);
 
-	for (const struct replica *r = f->replica; r < f->replica + f->n; r++) {
-		successor |= r->answered && r->unfit == NULL && (r->priority != 0 || r->blocked);
-		if (p->obstacle[r - f->replica] == OBSTACLE_NONE &&
-		    (best == NULL || compare(f, r, best) > 0))
-			best = r;
-	}
-	for (int i = 0; i < f->n && successor; i++) {
-		if (p->obstacle[i] == OBSTACLE_UNFIT && !f->replica[i].no_handover_from &&
-		    (best == NULL || compare(f, &f->replica[i], best) > 0))
+	if (!has_later_successor(f))
+		return;
+	for (int i = 0; i < f->n; i++) {
+		if (p->obstacle[i] != OBSTACLE_UNFIT || f->replica[i].no_handover_from)
+			continue;
+		if (best == NULL || compare(f, &f->replica[i], best) > 0)
 			p->obstacle[i] = OBSTACLE_NONE;
 	}
 }
 
-/*
- * Returns a replica that may have more writes than the target, and may be eligible in a moment, or
- * -1. One that is busy counts for as long as Sentinel would still choose it.
- */
+/* Returns true if replica i may have more writes than the target, and may soon be eligible. */
+static bool
+is_worth_waiting_for(const struct plan_facts *f, const struct plan *p, int i)
+{
+	const struct replica *r = &f->replica[i];
+
+	/* 1. It has priority 0, by its own answer or, without an answer, by Sentinel's list. */
+	if (r->priority == 0 || (!r->answered && r->listed.priority == 0))
+		return false;
+	/* 2. A busy replica may have any data. It counts while Sentinel would choose it. */
+	if (r->busy && plan_excluded(&r->listed) == NULL)
+		return true;
+	/* 3. Any other needs an obstacle that may pass, and an answer that shows its data. */
+	if (!obstacle_may_pass(p->obstacle[i]) || !r->answered || r->data.loading)
+		return false;
+	/* 4. That answer must show more writes than the target has. */
+	return p->target != -1 && compare(f, r, &f->replica[p->target]) > 0;
+}
+
+/* Returns the first replica that is worth waiting for, or -1. */
 static int
 find_awaited(const struct plan_facts *f, const struct plan *p)
 {
 	for (int i = 0; i < f->n; i++) {
-		const struct replica *r = &f->replica[i];
-
-		if (r->priority == 0 || (!r->answered && r->listed.priority == 0))
-			continue;
-		if (r->busy && plan_excluded(&r->listed) == NULL)
-			return i;
-		if (obstacle_may_pass(p->obstacle[i]) && r->answered && !r->data.loading &&
-		    p->target != -1 && compare(f, r, &f->replica[p->target]) > 0)
+		if (is_worth_waiting_for(f, p, i))
 			return i;
 	}
 	return -1;
@@ -213,27 +253,54 @@ next_rank(const struct replica *r)
 }
 
 /*
- * Returns the best or the worst rank that Sentinel could give a replica, depending on `best`.
- * Sentinel uses either the priority and offset that it lists now, or those from its next INFO. That
- * INFO is certain to come before the choice only if the last one is older than REFRESHED_MS.
+ * Sentinel chooses either by the priority and offset that it lists now, or by those from its next
+ * INFO. The next two functions return the best and the worst rank that a replica can get that way.
  */
+
 static struct rank
-rank_of(const struct plan_facts *f, const struct replica *r, bool best)
+find_best_rank(const struct plan_facts *f, const struct replica *r)
 {
 	struct rank listed = { r->listed.priority, r->listed.offset };
 	struct rank next = next_rank(r);
 
+	/* 1. Nothing is known of it, so it may come first. */
 	if (r->hidden && r->priority < 0)
-		return best ? (struct rank){ 1, UINT64_MAX } : (struct rank){ INT_MAX, 0 };
+		return (struct rank){ 1, UINT64_MAX };
+	/* 2. An offset that still advances, or that is unknown, may be the greatest. */
 	if (!f->settled || !r->answered)
-		listed.offset = next.offset = best ? UINT64_MAX : 0;
+		listed.offset = next.offset = UINT64_MAX;
+	/* 3. Priority 0 is no rank, and a hidden replica has none in the list. */
 	if (listed.priority == 0 || r->hidden)
-		listed = best ? next : (struct rank){ INT_MAX, 0 };
+		return next;
 	if (next.priority == 0)
 		return listed;
-	if (r->listed.age_ms > REFRESHED_MS && !best)
+	/* 4. Either rank may be the one that counts. */
+	return precedes(listed, next) ? listed : next;
+}
+
+static struct rank
+find_worst_rank(const struct plan_facts *f, const struct replica *r)
+{
+	static const struct rank last = { INT_MAX, 0 };
+	struct rank listed = { r->listed.priority, r->listed.offset };
+	struct rank next = next_rank(r);
+
+	/* 1. Nothing is known of it, so it may come last. */
+	if (r->hidden && r->priority < 0)
+		return last;
+	/* 2. An offset that still advances, or that is unknown, may be the least. */
+	if (!f->settled || !r->answered)
+		listed.offset = next.offset = 0;
+	/* 3. Priority 0 is no rank, and a hidden replica has none in the list. */
+	if (listed.priority == 0 || r->hidden)
+		listed = last;
+	if (next.priority == 0)
+		return listed;
+	/* 4. An old INFO is certain to be refreshed before the choice. */
+	if (r->listed.age_ms > REFRESHED_MS)
 		return next;
-	return precedes(listed, next) == best ? listed : next;
+	/* 5. Either rank may be the one that counts. */
+	return precedes(listed, next) ? next : listed;
 }
 
 static bool
@@ -264,20 +331,30 @@ is_better(const struct plan_facts *f, const struct replica *a, const struct repl
 }
 
 /*
- * Returns true if a replica that answers only Sentinel may have writes that the target lacks, and
- * Sentinel would not choose it with a lower offset.
+ * Returns true if Sentinel may choose between the target and a replica that does not answer svipd.
+ * That replica may have writes that the target lacks, and only Sentinel can see its offset.
  */
 static bool
 is_left_to_sentinel(
     const struct plan_facts *f, const struct replica *r, const struct replica *target)
 {
-	struct rank level = { rank_of(f, r, true).priority, next_rank(target).offset };
-	bool target_has_all =
-	    dataset_contains(&target->data, &f->needed) && dataset_in_sync(&target->data, &f->end);
+	uint64_t target_offset = next_rank(target).offset;
+	struct rank if_level = { find_best_rank(f, r).priority, target_offset };
 
-	return !r->answered && !r->busy && r->unfit == NULL && f->to.family == 0 &&
-	       !target_has_all &&
-	       (r->listed.offset >= level.offset || !precedes(level, rank_of(f, target, false)));
+	/* 1. svipd can judge a replica that has answered, and waits for one that is busy. */
+	if (r->answered || r->busy)
+		return false;
+	/* 2. Its node could not hold the VIP, or the operator has named the target. */
+	if (r->unfit != NULL || f->to.family != 0)
+		return false;
+	/* 3. The target has all of the master's writes, so there is nothing to gain. */
+	if (dataset_contains(&target->data, &f->needed) && dataset_in_sync(&target->data, &f->end))
+		return false;
+	/* 4. Sentinel has already seen it with as many writes as the target has. */
+	if (r->listed.offset >= target_offset)
+		return true;
+	/* 5. It may have fewer, so Sentinel must not be able to prefer it unless it has more. */
+	return !precedes(if_level, find_worst_rank(f, target));
 }
 
 /*
@@ -297,54 +374,121 @@ is_wanted(const struct plan_facts *f, const struct plan *p, int i)
 static bool
 is_outranked(const struct plan_facts *f, const struct plan *p, int i)
 {
+	struct rank at_best = find_best_rank(f, &f->replica[i]);
+
 	for (int k = 0; k < f->n; k++) {
-		if (k != i && p->obstacle[k] == OBSTACLE_NONE &&
-		    precedes(rank_of(f, &f->replica[k], false), rank_of(f, &f->replica[i], true)))
+		if (k == i || p->obstacle[k] != OBSTACLE_NONE)
+			continue;
+		if (precedes(find_worst_rank(f, &f->replica[k]), at_best))
 			return true;
 	}
 	return false;
 }
 
+static bool
+is_choice(const struct plan *p, int i)
+{
+	return (p->choices >> i & 1) != 0;
+}
+
+/* Returns the best eligible replica, or -1. */
+static int
+find_target(const struct plan_facts *f, const struct plan *p)
+{
+	int best = -1;
+
+	for (int i = 0; i < f->n; i++) {
+		if (p->obstacle[i] != OBSTACLE_NONE)
+			continue;
+		if (best == -1 || is_better(f, &f->replica[i], &f->replica[best]))
+			best = i;
+	}
+	return best;
+}
+
+/* Returns a bit for each replica that Sentinel could choose. */
+static uint32_t
+find_choices(const struct plan_facts *f, const struct plan *p)
+{
+	uint32_t choices = 0;
+
+	for (int i = 0; i < f->n; i++) {
+		if (may_be_chosen(f, &f->replica[i]) && !is_outranked(f, p, i))
+			choices |= 1u << i;
+	}
+	return choices;
+}
+
+/* Returns the best of the unwanted replicas that Sentinel could choose, or -1. */
+static int
+find_rival(const struct plan_facts *f, const struct plan *p)
+{
+	int best = -1;
+
+	for (int i = 0; i < f->n; i++) {
+		if (!is_choice(p, i) || is_wanted(f, p, i))
+			continue;
+		if (best == -1 || is_better(f, &f->replica[i], &f->replica[best]))
+			best = i;
+	}
+	return best;
+}
+
+static enum plan_verdict
+find_verdict(const struct plan_facts *f, bool any_offset, const struct plan *p)
+{
+	if (f->unlisted)
+		return PLAN_UNLISTED;
+	if (p->choices == 0)
+		return PLAN_NO_REPLICA;
+	if (!any_offset && f->needed.replid == 0)
+		return PLAN_NO_POSITION;
+	if (p->target == -1)
+		return PLAN_NONE_ELIGIBLE;
+	if (p->culprit != -1)
+		return PLAN_RIVAL;
+	return PLAN_GO;
+}
+
+/* Makes the plan for a failover in which svipd changes no priority. Each step uses those before. */
 static void
-make(const struct plan_facts *f, bool any_offset, struct plan *p)
+plan_unsteered(const struct plan_facts *f, bool any_offset, struct plan *p)
 {
 	*p = (struct plan){ .target = -1, .culprit = -1 };
 	for (int i = 0; i < f->n; i++)
 		p->obstacle[i] = judge(f, &f->replica[i], any_offset);
 	if (f->data_first && f->handover_follows)
 		admit_unfit(f, p);
-	for (int i = 0; i < f->n; i++) {
-		if (p->obstacle[i] == OBSTACLE_NONE &&
-		    (p->target == -1 || is_better(f, &f->replica[i], &f->replica[p->target])))
-			p->target = i;
-	}
-	for (int i = 0; i < f->n; i++) {
-		if (!may_be_chosen(f, &f->replica[i]) || is_outranked(f, p, i))
-			continue;
-		p->choices |= 1u << i;
-		if (!is_wanted(f, p, i) &&
-		    (p->culprit == -1 || is_better(f, &f->replica[i], &f->replica[p->culprit])))
-			p->culprit = i;
-	}
-	p->verdict = f->unlisted                            ? PLAN_UNLISTED
-	             : p->choices == 0                      ? PLAN_NO_REPLICA
-	             : !any_offset && f->needed.replid == 0 ? PLAN_NO_POSITION
-	             : p->target == -1                      ? PLAN_NONE_ELIGIBLE
-	             : p->culprit != -1                     ? PLAN_RIVAL
-	                                                    : PLAN_GO;
+	p->target = find_target(f, p);
+	p->choices = find_choices(f, p);
+	p->culprit = find_rival(f, p);
+	p->verdict = find_verdict(f, any_offset, p);
 }
 
-/* Returns true if Sentinel could choose the unwanted replica i even after its next INFO. */
+/* ---- steering ---- */
+
+/* Returns true if replica i is unwanted, and Sentinel could choose it even after its next INFO. */
 static bool
 stays_rival(const struct plan_facts *f, const struct plan *p, int i)
 {
-	return (p->choices >> i & 1) != 0 && !is_wanted(f, p, i) &&
-	       !precedes(next_rank(&f->replica[p->target]), rank_of(f, &f->replica[i], true));
+	if (!is_choice(p, i) || is_wanted(f, p, i))
+		return false;
+	return !precedes(next_rank(&f->replica[p->target]), find_best_rank(f, &f->replica[i]));
+}
+
+/* Returns true if svipd should steer Sentinel away from replica i. */
+static bool
+calls_for_steering(const struct plan_facts *f, const struct plan *p, int i)
+{
+	if (!is_choice(p, i) || is_wanted(f, p, i))
+		return false;
+	/* An eligible rival only has fewer writes. Sentinel's next INFO may show that by itself. */
+	return p->obstacle[i] != OBSTACLE_NONE || stays_rival(f, p, i);
 }
 
 /*
- * Returns true if the target can get priority 1, and that would put it before every unwanted
- * replica. With more data it also comes before another one that has priority 1.
+ * Returns true if priority 1 for the target is needed, is possible, and would put it before every
+ * unwanted replica. With more data it also comes before another one that has priority 1.
  */
 static bool
 can_steer(const struct plan_facts *f, const struct plan *p)
@@ -353,16 +497,20 @@ can_steer(const struct plan_facts *f, const struct plan *p)
 	struct rank steered = { 1, f->settled ? next_rank(target).offset : 0 };
 	bool needed = false;
 
+	/* Its node changes only a replica's priority, and is told which one by the run id. */
+	if (!target->steerable || target->data.master || target->listed.run_id == 0)
+		return false;
 	for (int i = 0; i < f->n; i++) {
-		if ((p->choices >> i & 1) == 0 || is_wanted(f, p, i) ||
-		    (p->obstacle[i] == OBSTACLE_NONE && !stays_rival(f, p, i)))
+		if (!calls_for_steering(f, p, i))
 			continue;
-		needed = true;
-		if (!precedes(steered, rank_of(f, &f->replica[i], true)))
+		if (!precedes(steered, find_best_rank(f, &f->replica[i])))
 			return false;
+		needed = true;
 	}
-	return needed && target->steerable && !target->data.master && target->listed.run_id != 0;
+	return needed;
 }
+
+/* ---- the plan ---- */
 
 /*
  * Returns a replica that Sentinel lists twice, or -1. Sentinel would make such a replica replicate
@@ -381,20 +529,39 @@ known_twice(const struct plan_facts *f)
 	return -1;
 }
 
-static void
-decide(const struct plan_facts *f, bool any_offset, struct plan *p)
+/* Returns the last replica at the address that the operator has named, or -1. */
+static int
+find_named(const struct plan_facts *f)
 {
-	make(f, any_offset, p);
-	if (known_twice(f) != -1) {
+	for (int i = f->n - 1; i >= 0; i--) {
+		if (is_named(f, &f->replica[i]))
+			return i;
+	}
+	return -1;
+}
+
+/* Makes the plan for one demand on the replicas' offsets. */
+static void
+plan_with_steering(const struct plan_facts *f, bool any_offset, struct plan *p)
+{
+	int twice = known_twice(f);
+
+	plan_unsteered(f, any_offset, p);
+	/* 1. A replica that is listed twice forbids any request to this Sentinel. */
+	if (twice != -1) {
 		p->verdict = PLAN_TWICE;
-		p->culprit = known_twice(f);
-	} else if (p->verdict == PLAN_RIVAL && can_steer(f, p)) {
+		p->culprit = twice;
+		return;
+	}
+	/* 2. Priority 1 for the target keeps Sentinel from a wrong choice. */
+	if (p->verdict == PLAN_RIVAL && can_steer(f, p)) {
 		p->verdict = PLAN_STEER;
-	} else if (f->to.family != 0 && p->target == -1 && p->verdict != PLAN_NO_POSITION) {
+		return;
+	}
+	/* 3. An operator who has named a replica needs to know why that one is not eligible. */
+	if (f->to.family != 0 && p->target == -1 && p->verdict != PLAN_NO_POSITION) {
 		p->verdict = PLAN_NOT_TARGET;
-		for (p->culprit = f->n - 1;
-		     p->culprit >= 0 && !is_named(f, &f->replica[p->culprit]);)
-			p->culprit--;
+		p->culprit = find_named(f);
 	}
 }
 
@@ -408,8 +575,14 @@ goes_as_listed(const struct plan_facts *f, bool any_offset, uint32_t choices)
 	young = *f;
 	for (int i = 0; i < f->n; i++)
 		young.replica[i].listed.age_ms = 0;
-	make(&young, any_offset, &p);
+	plan_unsteered(&young, any_offset, &p);
 	return p.verdict == PLAN_GO && (p.choices & ~choices) == 0;
+}
+
+static bool
+allows_failover(const struct plan *p)
+{
+	return p->verdict == PLAN_GO || p->verdict == PLAN_STEER;
 }
 
 static void
@@ -417,39 +590,65 @@ plan_once(const struct plan_facts *f, struct plan *p)
 {
 	bool any_offset = f->any_offset;
 
-	decide(f, any_offset, p);
-	if (!any_offset && p->verdict != PLAN_GO && p->verdict != PLAN_STEER &&
-	    f->restart != NULL) {
+	plan_with_steering(f, any_offset, p);
+	/* Even a replica that lacks writes is better than a master that has lost more of them. */
+	if (!allows_failover(p) && !any_offset && f->restart != NULL) {
 		any_offset = true;
-		decide(f, any_offset, p);
+		plan_with_steering(f, any_offset, p);
 	}
 	p->needs_refresh = p->verdict == PLAN_GO && !goes_as_listed(f, any_offset, p->choices);
 }
 
+static bool
+has_lasting_rival(const struct plan_facts *f, const struct plan *p)
+{
+	if (p->verdict != PLAN_RIVAL)
+		return false;
+	for (int i = 0; i < f->n; i++) {
+		if (stays_rival(f, p, i))
+			return true;
+	}
+	return false;
+}
+
+/* Plans for the replica with the most writes, as far as waiting and steering can get it chosen. */
 static void
 plan_by_data(const struct plan_facts *f, struct plan *p)
 {
 	static struct plan_facts by_rank;
-	bool stuck = false;
 	int awaited;
 
 	plan_once(f, p);
+	/* 1. While there is time, wait for a replica that may have more writes than the target. */
 	awaited = f->patient ? find_awaited(f, p) : -1;
 	if (awaited != -1) {
 		p->verdict = PLAN_WAIT;
 		p->culprit = awaited;
-	}
-	for (int i = 0; i < f->n && f->data_first && p->verdict == PLAN_RIVAL; i++)
-		stuck |= stays_rival(f, p, i);
-	if (!stuck)
 		return;
+	}
 	/*
-	 * Sentinel cannot be brought to choose the replica with the most writes, nor would it after
-	 * its own timeout. So waiting saves nothing, and any eligible replica will do.
+	 * 2. Sentinel cannot be brought to choose the replica with the most writes, nor would it
+	 * after its own timeout. So waiting saves nothing, and any eligible replica will do.
 	 */
-	by_rank = *f;
-	by_rank.data_first = false;
-	plan_once(&by_rank, p);
+	if (f->data_first && has_lasting_rival(f, p)) {
+		by_rank = *f;
+		by_rank.data_first = false;
+		plan_once(&by_rank, p);
+	}
+}
+
+/* Returns true if a failover to another replica would discard writes that this one could keep. */
+static bool
+has_writes_to_keep(const struct plan_facts *f, const struct replica *r, bool any_node)
+{
+	/* 1. It has not answered, is loading, or has been emptied. */
+	if (!plan_has_data(f, r))
+		return false;
+	/* 2. The caller counts only the replicas that could be promoted and hold the VIP. */
+	if (!any_node && !replica_is_candidate(r))
+		return false;
+	/* 3. A master of another lineage has no writes of this master, whatever its offset. */
+	return !r->data.master || descends_from_master(f, &r->data);
 }
 
 void
@@ -457,14 +656,12 @@ plan_require_most_writes(const struct plan_facts *f, bool any_node, struct plan 
 {
 	int best = p->target;
 
-	if (p->verdict != PLAN_GO && p->verdict != PLAN_STEER)
+	if (!allows_failover(p))
 		return;
 	for (int i = 0; i < f->n; i++) {
-		const struct replica *r = &f->replica[i];
-
-		if (plan_has_data(f, r) && (any_node || replica_is_candidate(r)) &&
-		    (!r->data.master || descends_from_master(f, &r->data)) &&
-		    compare(f, r, &f->replica[best]) > 0)
+		if (!has_writes_to_keep(f, &f->replica[i], any_node))
+			continue;
+		if (compare(f, &f->replica[i], &f->replica[best]) > 0)
 			best = i;
 	}
 	if (best == p->target)
@@ -488,25 +685,44 @@ worst_outcome(const struct plan_facts *f, const struct plan *p)
 	return worst;
 }
 
+/*
+ * Replaces the plan by one whose replicas differ less from the master, if that costs neither the
+ * failover nor a write. Returns true if it did.
+ */
+static bool
+try_stricter_plan(const struct plan_facts *f, struct plan *p)
+{
+	static struct plan_facts stricter;
+	enum difference_grade worst = worst_outcome(f, p);
+	struct plan better;
+
+	/* 1. No replica that may be promoted would be a worse master. */
+	if (worst < DIFFERENCE_WORSE)
+		return false;
+	/* 2. An unfit target was admitted for its writes, and only passes them on. */
+	if (f->replica[p->target].unfit != NULL)
+		return false;
+	stricter = *f;
+	stricter.tolerated = worst - 1;
+	stricter.handover_follows = false;
+	plan_by_data(&stricter, &better);
+	/* 3. Without the worse replicas there would be no failover. */
+	if (plan_outcomes(&better) == 0)
+		return false;
+	/* 4. Data comes first, once the offsets have settled. */
+	if (f->settled && compare(f, &f->replica[better.target], &f->replica[p->target]) < 0)
+		return false;
+	*p = better;
+	return true;
+}
+
 void
 plan_make(const struct plan_facts *f, struct plan *p)
 {
-	static struct plan_facts stricter;
-	struct plan better;
-
 	plan_by_data(f, p);
-	/* Tolerate less and less, for as long as that costs neither the failover nor a write. */
-	while (worst_outcome(f, p) >= DIFFERENCE_WORSE && f->replica[p->target].unfit == NULL) {
-		stricter = *f;
-		stricter.tolerated = worst_outcome(f, p) - 1;
-		stricter.handover_follows = false;
-		plan_by_data(&stricter, &better);
-		if (plan_outcomes(&better) == 0 ||
-		    (f->settled &&
-		        compare(f, &f->replica[better.target], &f->replica[p->target]) < 0))
-			return;
-		*p = better;
-	}
+	/* Each round tolerates a lower grade of difference, so there are only a few. */
+	while (try_stricter_plan(f, p))
+		continue;
 }
 
 static struct rank
@@ -517,20 +733,29 @@ likely_rank(const struct replica *r, bool refreshed)
 	return (struct rank){ r->listed.priority, r->listed.offset };
 }
 
+/* Returns true if Sentinel will probably prefer a to b. Between equal ranks, the run id decides. */
+static bool
+is_likely_preferred(const struct replica *a, const struct replica *b, bool refreshed)
+{
+	struct rank of_a = likely_rank(a, refreshed), of_b = likely_rank(b, refreshed);
+
+	if (precedes(of_a, of_b))
+		return true;
+	if (precedes(of_b, of_a))
+		return false;
+	return a->listed.run_order < b->listed.run_order;
+}
+
 int
 plan_likely(const struct plan_facts *f, const struct plan *p, bool refreshed)
 {
-	const struct replica *best = NULL;
+	int best = -1;
 
-	for (const struct replica *r = f->replica; r < f->replica + f->n; r++) {
-		struct rank its = likely_rank(r, refreshed);
-
-		if ((p->choices >> (r - f->replica) & 1) == 0)
+	for (int i = 0; i < f->n; i++) {
+		if (!is_choice(p, i))
 			continue;
-		if (best == NULL || precedes(its, likely_rank(best, refreshed)) ||
-		    (!precedes(likely_rank(best, refreshed), its) &&
-		        r->listed.run_order < best->listed.run_order))
-			best = r;
+		if (best == -1 || is_likely_preferred(&f->replica[i], &f->replica[best], refreshed))
+			best = i;
 	}
-	return best != NULL ? (int)(best - f->replica) : p->target;
+	return best != -1 ? best : p->target;
 }
