@@ -59,12 +59,34 @@ votes_needed(const struct survey_sentinel *s)
 }
 
 static bool
+has_redis_at(const struct survey *f, const struct survey_sentinel *s, const struct svip_host *host)
+{
+	const struct replication_candidate *c = facts_listed(s, host);
+
+	return s->confirms && (svip_host_same(host, f->master) || (c != NULL && !c->down));
+}
+
+bool
+readiness_check_announced(
+    const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
+{
+	return s->unreached == NULL || !has_redis_at(f, s, s->unreached) ||
+	       readiness_refuse(v, CODE_SENTINEL_VOTES,
+	           text_of(
+	               "a Sentinel announces %s as its address, but that is a Redis, so Sentinel %s gets no vote from it, and may fail to replace a master that hangs",
+	               text_host(s->unreached), text_host(s->host)),
+	           "in each sentinel.conf, remove `sentinel announce-port`, or give it the port at which the others reach that Sentinel; then restart the changed Sentinels, one at a time");
+}
+
+static bool
 check_votes(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
 {
 	const char *who = text_host(s->host), *name = text_shell(f->name);
 
 	if (s->remaining >= votes_needed(s))
 		return true;
+	if (!readiness_check_announced(f, s, v))
+		return false;
 	if (s->voters < f->n_sentinels || s->unreached != NULL)
 		return readiness_refuse(v, CODE_SENTINEL_VOTES,
 		    text_of(
@@ -121,6 +143,16 @@ readiness_check_election(const struct survey *f, struct readiness *v)
 	           "TILT ends 30 s after the last clock step or stall; if it recurs, check the clock and the load on that host");
 }
 
+static const char *
+explain_missing(const struct survey_sentinel *s)
+{
+	if (s->names != NULL)
+		return "does not confirm the current master";
+	if (s->refusal[0] != '\0')
+		return "answers with an error";
+	return s->listed ? "answers, but does not count yet" : "does not answer";
+}
+
 bool
 readiness_check_majority(const struct survey *f, struct readiness *v)
 {
@@ -138,11 +170,9 @@ readiness_check_majority(const struct survey *f, struct readiness *v)
 	    text_of(
 	        "if %s failed, no node could acquire the VIP: that needs %d of the %d Sentinels, and only %d would be left%s",
 	        f->subject, f->majority, f->n_sentinels, remaining,
-	        missing == NULL
-	            ? ""
-	            : text_of(", because Sentinel %s %s", text_host(missing->host),
-	                  missing->names == NULL ? "does not answer"
-	                                         : "does not confirm the current master")),
+	        missing == NULL ? ""
+	                        : text_of(", because Sentinel %s %s", text_host(missing->host),
+	                              explain_missing(missing))),
 	    missing != NULL ? "«svipctl sentinels»" : "run a Sentinel on one more host");
 }
 

@@ -13,6 +13,8 @@ enum { READINESS_SILENT_MS = 5000 };
 
 bool readiness_refuse(
     struct readiness *v, enum cause_code cause, const char *text, const char *next);
+bool readiness_check_announced(
+    const struct survey *, const struct survey_sentinel *, struct readiness *);
 bool readiness_check_election(const struct survey *f, struct readiness *v);
 bool readiness_check_majority(const struct survey *f, struct readiness *v);
 bool readiness_check_sync(

@@ -179,8 +179,28 @@ STORY(the_advice_for_a_busy_redis_changes_once_it_has_been_replaced)
 	run(12000);
 	SAYS(svipctl_status(A), "SCRIPT KILL*SHUTDOWN NOSAVE");
 	SAYS(svipctl_status(A), "!Sentinel's failover");
-	SAYS(svipctl(A, "check"), "!Redis 6.2 or later, and the permissions");
+	SAYS(svipctl(A, "status"), "!6.2 or later");
+	SAYS(svipctl(A, "check"), "!6.2 or later");
 	crash_redis(A);
 	run(12000);
 	SAYS(svipctl(A, "status"), "!BUSY");
+}
+
+/* ---- a Sentinel that differs from the others about the master ---- */
+
+STORY(the_first_sentinel_to_notice_a_dead_master_is_not_blamed)
+{
+	start(.manual = true);
+	tell_sentinel(C, "SENTINEL SET mymaster down-after-milliseconds 2000");
+	crash_redis(A);
+	run(25000);
+	SAYS(svipctl(B, "status"), "!sentinel-disagrees");
+}
+
+STORY(a_sentinel_that_has_lost_contact_is_reported_before_its_timeout)
+{
+	start();
+	cut(A, C);
+	run(27000);
+	SAYS(svipctl_health(B), "WARNING*10.0.0.13:26379 has lost contact with the master");
 }

@@ -259,3 +259,9 @@ def test_a_healthy_cluster_never_gets_a_readiness_warning(make_cluster):
                 assert verdict["cause"] is None and (age < 10 or not found), (step.__name__, name, age, found, verdict)
             time.sleep(1)
         wait_ready(c)
+
+
+def test_sentinels_that_announce_the_port_of_redis_cannot_vote(make_cluster):
+    c = make_cluster(start=False, sentinel="sentinel announce-port 6379\n")
+    c.start()
+    assert answers(reported(c, "sentinel-votes", ":6379 as its address", "announce-port")) == (False, True, True)

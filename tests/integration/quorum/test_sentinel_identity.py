@@ -52,6 +52,7 @@ def test_a_sentinel_made_anew_waits_for_every_node(cluster):
     c.stop_svipd("h2")
     give_new_id(c, "h3")
     eventually(lambda: entry(c, "h1", "h3")["waits_for"] == [c.address("h2")], c.describe)
+    eventually(lambda: "13:26379 answers, but does not count yet" in (c.instance("h1")["failover"]["text"] or ""), c.describe, patience=30)
     c.start_svipd("h2")
     eventually(lambda: not any(entry(c, n, "h3")["waits_for"] for n in c.nodes), c.describe)
     path = c.hosts["h1"].dir / "svipd.conf.sentinels"
