@@ -182,25 +182,61 @@ shares_offsets(const struct dataset_restart *r, const struct dataset *replica)
 	return replica->follows_master && replica->unlinked_s - LATELY_S <= r->now.uptime_s;
 }
 
+/* Returns true if the master had keys, and has come back with none of them. */
+static bool
+came_back_empty(const struct dataset_restart *r)
+{
+	return !r->was_empty && (r->now.started_empty || (r->now.new_aof && r->other_aof));
+}
+
+/* Returns true if the replica's data is of a kind that can replace the restarted master's. */
+static bool
+has_usable_copy(const struct dataset_restart *r, const struct dataset *replica)
+{
+	bool was_in_sync = dataset_contains(replica, &r->needed);
+	bool was_promoted_from_it =
+	    r->needed.replid != 0 && replica->fork.replid == r->needed.replid;
+
+	/* Another master counts only if it is left from a failover that was abandoned. */
+	if (replica->master && !was_promoted_from_it)
+		return false;
+	/* A replica with the new replication id already follows the restarted master. */
+	if (replica->at.replid == r->now.at.replid)
+		return false;
+	/* The dump of an earlier full synchronisation is not meant to be kept. */
+	if (replica->leftover && !was_in_sync)
+		return false;
+	/*
+	 * The restarted master itself may have emptied a replica that was in sync. So an empty one
+	 * counts only if the master was empty too, and has now loaded keys that had been deleted.
+	 */
+	if (replica->keys == 0)
+		return was_in_sync && r->was_empty && r->now.keys != 0;
+	return true;
+}
+
 bool
 dataset_restart_lost(const struct dataset_restart *r, const struct dataset *replica)
 {
-	const struct dataset *master = &r->now;
-	bool current = dataset_contains(replica, &r->needed);
-	bool emptied =
-	    !r->was_empty && (master->started_empty || (master->new_aof && r->other_aof));
-	bool abandoned = r->needed.replid != 0 && replica->fork.replid == r->needed.replid;
+	/* 1. The replica must have something to offer. */
+	if (!has_usable_copy(r, replica))
+		return false;
 
-	if ((replica->master && !abandoned) || replica->at.replid == master->at.replid ||
-	    (replica->leftover && !current))
-		return false;
-	/* The restarted master itself may have emptied a replica that was in sync. */
-	if (replica->keys == 0 && !(current && r->was_empty && master->keys != 0))
-		return false;
-	if (restored_its_offset(master) && (shares_offsets(r, replica) || emptied))
-		return received(replica) > master->fork.offset;
-	if (emptied)
+	/* 2. Offsets are the best evidence. They also tell a drained queue from a lost one. */
+	if (restored_its_offset(&r->now) && (shares_offsets(r, replica) || came_back_empty(r)))
+		return received(replica) > r->now.fork.offset;
+
+	/* 3. Any data is better than none. */
+	if (came_back_empty(r))
 		return true;
-	/* Nothing shows how old its data is. A slower restart would have caused a failover, too. */
-	return current && (!master->aof || r->other_aof);
+
+	/* 4. An append-only file that was in use until the end has all writes. */
+	if (r->now.aof && !r->other_aof)
+		return false;
+
+	/*
+	 * 5. Nothing shows how old the master's data is, so a replica that was in sync replaces it.
+	 * A slower restart would have caused that failover, too.
+	 */
+	return dataset_contains(replica, &r->needed);
 }
