@@ -215,28 +215,34 @@ has_usable_copy(const struct dataset_restart *r, const struct dataset *replica)
 	return true;
 }
 
-bool
-dataset_restart_lost(const struct dataset_restart *r, const struct dataset *replica)
+enum dataset_verdict
+dataset_judge_restart(const struct dataset_restart *r, const struct dataset *replica)
 {
 	/* 1. The replica must have something to offer. */
 	if (!has_usable_copy(r, replica))
-		return false;
+		return DATASET_NO_LOSS;
 
 	/* 2. Offsets are the best evidence. They also tell a drained queue from a lost one. */
 	if (restored_its_offset(&r->now) && (shares_offsets(r, replica) || came_back_empty(r)))
-		return received(replica) > r->now.fork.offset;
+		return received(replica) > r->now.fork.offset ? DATASET_LOST : DATASET_NO_LOSS;
 
 	/* 3. Any data is better than none. */
 	if (came_back_empty(r))
-		return true;
+		return DATASET_LOST;
 
 	/* 4. An append-only file that was in use until the end has all writes. */
 	if (r->now.aof && !r->other_aof)
-		return false;
+		return DATASET_NO_LOSS;
 
 	/*
 	 * 5. Nothing shows how old the master's data is, so a replica that was in sync replaces it.
 	 * A slower restart would have caused that failover, too.
 	 */
-	return dataset_contains(replica, &r->needed);
+	return dataset_contains(replica, &r->needed) ? DATASET_LOST : DATASET_UNKNOWN;
+}
+
+bool
+dataset_restart_lost(const struct dataset_restart *r, const struct dataset *replica)
+{
+	return dataset_judge_restart(r, replica) == DATASET_LOST;
 }

@@ -85,10 +85,19 @@ struct dataset_restart {
 	bool other_aof; /* it has not loaded an append-only file that was in use until it stopped */
 };
 
+enum dataset_verdict {
+	DATASET_NO_LOSS, /* this replica shows none */
+	DATASET_LOST,    /* the replica is to replace the master */
+	DATASET_UNKNOWN, /* either may have the newer data */
+};
+
 /*
- * Returns true if the replica is to replace the restarted master. Numbers of keys are never
- * compared: a replica that lags behind deletions has more, and a few keys can hold all the data.
+ * Compares the restarted master with a replica. Numbers of keys are never compared: a replica that
+ * lags behind deletions has more, and a few keys can hold all the data.
  */
+enum dataset_verdict dataset_judge_restart(
+    const struct dataset_restart *, const struct dataset *replica);
+/* Returns true for DATASET_LOST. */
 bool dataset_restart_lost(const struct dataset_restart *, const struct dataset *replica);
 
 #endif

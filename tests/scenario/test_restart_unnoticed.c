@@ -190,3 +190,48 @@ SWEEP_BY(a_master_that_has_ceased_to_persist_is_not_waited_for, 0, 1, 1)
 	crash_redis(A);
 	expect(1000, FAILOVER);
 }
+
+/* ---- a loss that svipd cannot prevent ---- */
+
+#define MAY_LACK "svipd.A warning: *has restarted, and may lack writes that the replica"
+
+/* The master has freed its backlog, so its snapshot has no offset. Neither replica is in sync. */
+STORY(the_log_tells_of_a_restart_that_cannot_be_judged)
+{
+	start();
+	world->redis[A].backlog_ttl_s = 3;
+	lock_out(B, true);
+	lock_out(C, true);
+	run(8000);
+	tell_redis(A, "SAVE");
+	crash_redis(A);
+	run(100);
+	start_redis(A, SNAPSHOT, 0);
+	run(3000);
+	CHECK(count(MAY_LACK "*nothing shows whose data is newer") == 1 && holder() == A);
+}
+
+STORY(the_log_tells_of_newer_data_on_a_replica_that_cannot_be_promoted)
+{
+	start();
+	world->redis[B].priority = world->redis[C].priority = 0;
+	run(10500);
+	crash_redis(A);
+	run(100);
+	start_redis(A, SNAPSHOT, 0);
+	run(3000);
+	CHECK(count(MAY_LACK "*Sentinel could not promote") == 1 && holder() == A);
+}
+
+/* at 0: from a current snapshot. at 1: from an append-only file. */
+SWEEP_BY(the_log_tells_of_no_loss_after_a_restart_with_all_data, 0, 1, 1)
+{
+	start(.before = at == 0 ? NULL : aof_on_a);
+	tell_redis(A, "SAVE");
+	crash_redis(A);
+	run(100);
+	start_redis(A, disk_of(A), 0);
+	run(3000);
+	never(MAY_LACK);
+	CHECK(holder() == A && lost_writes() == 0);
+}
