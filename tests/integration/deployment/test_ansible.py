@@ -2,6 +2,7 @@
 """The playbooks of etc/ansible, run as doc/DEPLOY.md says, on Debian hosts whose Redis and Sentinel have passwords."""
 
 import hashlib
+import re
 import shutil
 
 import netns
@@ -90,7 +91,11 @@ def test_rpm_package_and_a_forgotten_password(make_cluster, record):
         shutil.copy(next(c.dir.glob("rpm/RPMS/*/base-*.rpm")), host.path("/root/base.rpm"))
         host.sh("rpm -i base.rpm")
     ansible = c.add(Ansible(c, hosts, package))
-    assert "password" in ansible.play("install.yml", "-e", '{"svipd_redis_password": "", "svipd_ready_timeout": 10}', fails=True)
+    # A newer ansible-core chooses its module for dnf by this fact, which is "apt" on these hosts.
+    with open(ansible.dir / "secrets.yml", "a") as variables:
+        variables.write("\nansible_facts: { pkg_mgr: dnf }\n")
+    output = ansible.play("install.yml", "-e", '{"svipd_redis_password": "", "svipd_ready_timeout": 10}', fails=True)
+    assert re.search(r"^fatal: .*(password|NOAUTH)", output, re.M)
     assert ansible.play("install.yml") > 0
     assert ansible.play("install.yml") == 0
     c.handover("h1")
