@@ -197,19 +197,26 @@ announced(const struct cause *c, const struct svip_host *h)
 	return h->port == c->conf->redis.port ? h->name : text_host(h);
 }
 
-/* Writes the next step: how to make svipd recognise host h as a node. Always returns true. */
+/*
+ * Writes the next step for a Redis that is no node's. svipd cannot tell whether it is meant to be
+ * one, and a foreign Redis can overwrite the data within seconds, so that comes first. Always
+ * returns true.
+ */
 static bool
-list_it(struct cause *c, const struct svip_host *h)
+advise_stranger(struct cause *c, const struct svip_host *h)
 {
 	struct svip_addr a;
 
+	cause_next(c,
+	    "if %s belongs to another cluster, such as a staging system that copies this one, follow \"A foreign Redis has joined\" in RUNBOOK.md at once",
+	    h->name);
 	if (!svip_host_addr(h, &a))
 		return cause_next(c,
-		    "on that host, let the name resolve to its address in `nodes` (/etc/hosts); or set there, in a per-host file that svipd.conf includes: announce = \"%s\"; then: «svipctl reload»",
-		    announced(c, h));
+		    "%s. Otherwise, on that host, let the name resolve to its address in `nodes` (/etc/hosts); or set there, in a per-host file that svipd.conf includes: announce = \"%s\"; then: «svipctl reload»",
+		    c->next, announced(c, h));
 	return cause_next(c,
-	    "add \"%s\" to `nodes`: follow \"Add a host\" in OPERATE.md. If it is a node behind NAT or in a container, set in a per-host file that svipd.conf includes: announce = \"%s\"",
-	    h->name, announced(c, h));
+	    "%s. Otherwise add \"%s\" to `nodes`: follow \"Add a host\" in OPERATE.md. If it is a node behind NAT or in a container, set in a per-host file that svipd.conf includes: announce = \"%s\"",
+	    c->next, h->name, announced(c, h));
 }
 
 /* Reports a master that no node recognises as its local Redis. */
@@ -226,7 +233,7 @@ cause_master_stranger(struct cause *c)
 	                 (svip_host_addr(master, &a) && a.family != c->set->node[0].family);
 	if (node_of(c, master) != -1 || cannot_be_node)
 		return false;
-	return list_it(c, master) &&
+	return advise_stranger(c, master) &&
 	       cause_say(c,
 	           "%s: the master, %s, is not in `nodes`, and no node reports it as its local Redis",
 	           c->conf->name, text_host(master));
@@ -238,7 +245,7 @@ cause_stranger(struct cause *c)
 {
 	const struct svip_host *h = &c->slot->errors->stranger;
 
-	return h->port != 0 && list_it(c, h) &&
+	return h->port != 0 && advise_stranger(c, h) &&
 	       cause_say(c,
 	           "%s: Sentinel may promote %s, which is not in `nodes`: no node would hold the VIP then",
 	           c->conf->name, text_host(h));

@@ -455,6 +455,22 @@ EVERYWHERE(advice_repairs_the_network_if_all_hosts_are_cut_off)
 	CHECK(lost_writes() == 0);
 }
 
+/* ---- a Redis outside the cluster ---- */
+
+/* D is a replica at first, and its promotion leaves the VIP without a holder. */
+STORY(advice_considers_first_that_a_stranger_belongs_to_another_cluster)
+{
+	start(.hosts = 4, .no_svipd = 1 << D, .no_sentinel = 1 << D, .manual = true);
+	run(15000);
+	SAYS(first_problem(B, "next"), "another cluster*A foreign Redis has joined*Add a host");
+	tell_redis(D, "CONFIG SET replica-priority 1");
+	run(11000);
+	tell_sentinel(A, "SENTINEL FAILOVER mymaster");
+	run(15000);
+	SAYS(first_problem(B, "text"), "the master, 10.0.0.14:6379, is not in `nodes`");
+	SAYS(first_problem(B, "next"), "another cluster*A foreign Redis has joined*Add a host");
+}
+
 /* ---- the master runs ---- */
 
 SWEEP_BY(advice_cancels_a_failover_that_svipd_may_not_cancel, A, C, 1)
