@@ -272,6 +272,7 @@ unit_tests = \
 	%D%/unit/test_sentinel \
 	%D%/unit/test_sentinel_reply \
 	%D%/unit/test_realtime \
+	%D%/unit/test_surplus \
 	%D%/unit/test_svipctl \
 	%D%/unit/test_channel_io \
 	%D%/unit/test_text \

@@ -238,8 +238,12 @@ past_of(const char *name)
 			continue;
 		past.holder = e->move.to;
 		past.epoch = e->move.epoch;
-		if (e->replaces)
-			past.lost_on = loss_alarming(&e->loss) ? e->from : (struct svip_addr){ 0 };
+		if (!e->replaces)
+			continue;
+		past.lost_on = loss_alarming(&e->loss) ? e->from : (struct svip_addr){ 0 };
+		past.harmless = e->loss.verdict == LOSS_NONE || e->loss.verdict == LOSS_NONE_KNOWN;
+		past.unsure_on =
+		    e->loss.verdict == LOSS_UNKNOWN ? e->from : (struct svip_addr){ 0 };
 	}
 	return past;
 }

@@ -61,35 +61,70 @@ fallback(const struct cause *c, bool blocked)
 	           : ". To put the failover off, on each replica: «CONFIG SET replica-priority 0» (undo it afterwards)";
 }
 
+/* Returns the step that brings the master back, such as "start Redis on 10.0.0.11". */
+static const char *
+return_step(const char *host, enum fate fate)
+{
+	return text_of(fate == FATE_STOPPED ? "start Redis on %s" : "bring %s back", host);
+}
+
+/* Returns a clause on when the master's disk is the poorer copy after all, or "". */
+static const char *
+snapshot_caveat(const struct cause *c)
+{
+	const struct readiness_status *known = &c->slot->readiness;
+	const struct copies *copies = &c->slot->snapshot.copies;
+
+	/* After a power loss everywhere, nothing suggests that the replicas' disks have more. */
+	if (known->master_aof || (copies->replicas == REPLICAS_RESTARTED && !copies->master_no_aof))
+		return "";
+	if (copies->master_no_aof)
+		return ", or it crashed without appendonly and its last snapshot is older than the replicas' data";
+	return ", or it has only a snapshot that is older than the replicas' data (this node cannot tell)";
+}
+
 static void
 advise_return(struct cause *c, const char *host, enum fate fate, bool blocked)
 {
-	cause_next(c, fate == FATE_STOPPED ? "start Redis on %s now" : "bring %s back now", host);
-	cause_next(c, "%s, unless its files are damaged", c->next);
-	if (!c->slot->readiness.master_aof)
+	const struct readiness_status *known = &c->slot->readiness;
+
+	cause_next(c, "%s now, unless its files are damaged%s; %s", return_step(host, fate),
+	    snapshot_caveat(c),
+	    c->urgent || !known->master_aof ? text_of("a failover would discard %s", price(c))
+	                                    : "its append-only file has the data");
+	if (c->slot->snapshot.copies.replicas == REPLICAS_RESTARTED)
 		cause_next(c,
-		    "%s, or it crashed without appendonly and its last snapshot is older than the replicas' data",
+		    "%s. They have restarted too, so this node cannot tell which disk has the newest data",
 		    c->next);
-	cause_next(c, "%s; %s", c->next,
-	    c->urgent || !c->slot->readiness.master_aof
-	        ? text_of("a failover would discard %s", price(c))
-	        : "its append-only file has the data");
 	cause_next(c, "%s%s", c->next, fallback(c, blocked));
 }
 
 static void
 advise_failover(struct cause *c, const char *host, enum fate fate, bool blocked)
 {
+	const struct readiness_status *known = &c->slot->readiness;
+
 	cause_next(c, "%s; only then %s%s", blocked ? forecast_next(c) : "wait for the failover",
-	    text_of(fate == FATE_STOPPED ? "start Redis on %s"
-	                                 : "bring %s back (check its power and network)",
-	        host),
-	    c->slot->readiness.master_aof ? ""
-	                                  : ". Without appendonly, an earlier start can lose data");
-	if (c->slot->readiness.best.copy == COPY_UNKNOWN)
+	    return_step(host, fate), fate == FATE_STOPPED ? "" : " (check its power and network)");
+	if (c->slot->snapshot.copies.master_no_aof)
+		cause_next(c, "%s. Without appendonly, an earlier start can lose data", c->next);
+	else if (!known->master_aof)
 		cause_next(c,
-		    "%s. This node cannot tell whether the failover discards writes; if another node says so, follow its advice",
+		    "%s. An earlier start can lose data, unless that Redis has a complete append-only file",
 		    c->next);
+	if (known->best.copy == COPY_UNKNOWN)
+		cause_next(c,
+		    "%s. The replicas have kept running, but this node cannot tell whether the failover discards writes; if another node says so, follow its advice",
+		    c->next);
+}
+
+/* Either step could lose data, and only the operator knows so far what has happened. */
+static void
+advise_undecided(struct cause *c, const char *host, enum fate fate)
+{
+	cause_next(c,
+	    "this node has not checked the replicas yet, so it cannot tell which copy has the newest data. If they have restarted too, as after a power loss, %s now; otherwise wait for the failover",
+	    return_step(host, fate));
 }
 
 bool
@@ -108,7 +143,8 @@ advice_lost_master(struct cause *c, bool blocked)
 	text_fit(
 	    host, sizeof(host), node != -1 ? text_addr(&c->set->node[node]) : named.master->name);
 	c->decisive = true;
-	c->urgent = forecast_replicas_lack(c) || known->best.copy == COPY_NONE;
+	c->urgent = forecast_replicas_lack(c) || known->best.copy == COPY_NONE ||
+	            c->slot->snapshot.copies.replicas == REPLICAS_RESTARTED;
 	/*
 	 * If both have the data, take the quicker way. An append-only file survives a crash of
 	 * Redis, but loses its last second if the host fails. A new svipd there suggests that it
@@ -118,6 +154,9 @@ advice_lost_master(struct cause *c, bool blocked)
 		advise_waking(c, host, blocked);
 	else if (c->urgent || (blocked && known->best.copy == COPY_UNKNOWN) || restart_is_quicker)
 		advise_return(c, host, fate, blocked);
+	else if (known->best.copy == COPY_UNKNOWN &&
+	         c->slot->snapshot.copies.replicas == REPLICAS_UNCHECKED)
+		advise_undecided(c, host, fate);
 	else
 		advise_failover(c, host, fate, blocked);
 	return true;

@@ -6,8 +6,8 @@
 #include "cause_in.h"
 #include "ipc/node_report.h"
 
-static struct report_past
-past_of(const struct report *r, int instance)
+struct report_past
+cause_past(const struct report *r, int instance)
 {
 	return r->past != NULL ? r->past(r->slot[instance].name)
 	                       : (struct report_past){ .epoch = 0 };
@@ -61,7 +61,7 @@ cause_forgotten_master(const struct report *r, int instance)
 		           ? real
 		           : -1;
 	/* A failover away from the last holder would have raised the epoch. */
-	past = past_of(r, instance);
+	past = cause_past(r, instance);
 	return named.majority && named.epoch <= past.epoch &&
 	               svip_addr_same(&past.holder, &r->set->node[real])
 	           ? real
@@ -93,22 +93,48 @@ cause_sentinels_reset(struct cause *c)
 
 /* ---- writes that only a former master has ---- */
 
-bool
-cause_has_lost_writes(const struct report *r, int instance, int node)
+/* Returns true if the node's Redis is away, and is not known to have copied the present master. */
+static bool
+is_left_behind(const struct report *r, int instance, int node)
 {
 	enum node_redis redis = redis_on(r, instance, node);
 	bool host_silent =
 	    node != r->set->self && core_peer_state(r->core, node, r->now) == PEER_SILENT;
 	bool out_of_reach = redis == NODE_REDIS_STOPPED || redis == NODE_REDIS_SILENT ||
 	                    cause_is_blackholed(r, node) || host_silent;
-	struct report_past past;
 
 	/* A Redis whose lag is known has already copied the present master. */
-	if (r->slot[instance].snapshot.behind_ms[node] >= 0 ||
-	    node == cause_master_node(r, instance) || !out_of_reach)
+	return out_of_reach && r->slot[instance].snapshot.behind_ms[node] < 0 &&
+	       node != cause_master_node(r, instance);
+}
+
+bool
+cause_has_lost_writes(const struct report *r, int instance, int node)
+{
+	struct report_past past;
+
+	if (!is_left_behind(r, instance, node))
 		return false;
-	past = past_of(r, instance);
+	past = cause_past(r, instance);
 	return svip_addr_same(&past.lost_on, &r->set->node[node]);
+}
+
+const char *
+cause_rescue_next(const struct report *r, int instance, int node, const char *step)
+{
+	static const char rescue[] = "follow \"Rescue writes from a former master\" in RUNBOOK.md";
+	struct report_past past;
+
+	if (!is_left_behind(r, instance, node))
+		return NULL;
+	past = cause_past(r, instance);
+	if (svip_addr_same(&past.lost_on, &r->set->node[node]))
+		return text_of("before you %s, %s", step, rescue);
+	if (!svip_addr_same(&past.unsure_on, &r->set->node[node]))
+		return NULL;
+	return text_of(
+	    "%s. But it was the master, and svipd cannot tell whether its disk has writes that the failover has lost. If you would need those, first %s",
+	    step, rescue);
 }
 
 bool

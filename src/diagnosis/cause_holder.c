@@ -98,9 +98,12 @@ cause_host_down(struct cause *c)
 	                  : "check that host's power and network",
 	    cause_whose(c));
 	CORE_EACH(i, c->core) {
+		const char *rescue = cause_rescue_next(c->report, i, c->index, "bring it back");
+
+		if (rescue != NULL)
+			cause_next(c, "%s", rescue);
 		if (cause_has_lost_writes(c->report, i, c->index))
-			cause_next(c,
-			    "before you bring it back, follow \"Rescue writes from a former master\" in RUNBOOK.md");
+			break;
 	}
 	return cause_say(c, "host %s unreachable for %s", cause_whose(c), text_age(silent));
 }

@@ -323,7 +323,11 @@ cause_replica_stranded(struct cause *c)
 		return false;
 	c->decisive =
 	    writes->state >= FINDING_SUSPECTED && writes->cause == CODE_WRITES_MIN_REPLICAS;
-	cause_next(c, "%s", discard_step(c, DISCARD_FOLLOW, "point it at the master"));
+	cause_next(c, "%s",
+	    discard_step(c, DISCARD_FOLLOW,
+	        c->slot->stranded_with_data
+	            ? "first save its data: follow \"A replica has more data than the master\" in RUNBOOK.md. Then point it at the master"
+	            : "point it at the master"));
 	return cause_say(c,
 	    "%s: the local Redis still follows a former master, %s, and svipd may not point it at %s, because %s",
 	    c->conf->name, c->slot->snapshot.upstream.text, text_host(named.master), why);

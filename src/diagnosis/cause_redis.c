@@ -20,20 +20,20 @@ static void
 advise_start(struct cause *c)
 {
 	int node = cause_master_node(c->report, c->index);
+	const char *rescue = cause_rescue_next(c->report, c->index, c->core->conf.self, "start it");
 	bool blocked;
 
 	if (node == c->core->conf.self && cause_master_is_lost(c->report, c->index)) {
 		(void)forecast_text(c, TRIGGER_REDIS_DOWN, &blocked);
 		advice_lost_master(c, blocked);
-	} else if (cause_has_lost_writes(c->report, c->index, c->core->conf.self)) {
-		cause_next(c,
-		    "before you start it, follow \"Rescue writes from a former master\" in RUNBOOK.md");
+	} else if (rescue != NULL) {
+		cause_next(c, "%s", rescue);
 	} else if (node == -1 || node == c->core->conf.self) {
 		cause_next(c,
 		    "start it; but if it was the master and runs without appendonly, wait for Sentinel's failover first, or its replicas will lose the data that it lost");
 	} else {
 		cause_next(c,
-		    "start it; the master's data then replaces its own, so if it was the master and svipctl history shows lost writes, copy its files first");
+		    "start it; the master's data then replaces its own, so if it was the master, copy its files first, unless svipctl history shows that nothing was lost");
 	}
 	cause_next(c,
 	    "%s. If it is running, compare `bind` in ‹redis›.conf and `redis` in svipd.conf with: «ss -ltnp»",

@@ -106,6 +106,14 @@ const char *cause_severity_word(enum cause_severity);
  */
 const char *cause_whose(const struct cause *);
 
+/* ---- cause_surplus.c ---- */
+
+/*
+ * While a replica has more data than the master, returns the step that replaces all other advice
+ * for that instance. Otherwise returns NULL.
+ */
+const char *cause_surplus_next(const struct report *, int instance);
+
 /* ---- cause_log.c ---- */
 
 /* Logs a cause once when it has lasted for a while, and once when it is over. To be called

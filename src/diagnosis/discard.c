@@ -65,6 +65,22 @@ look_first(const char *why)
 	    why);
 }
 
+/*
+ * Returns a first step if the Redis of a node other than `master` is not known to be a replica, and
+ * so may be a master with newer writes. Otherwise returns "".
+ */
+static const char *
+check_others(const struct cause *c, int master)
+{
+	for (int node = c->set->n_nodes - 1; node >= 0; node--) {
+		if (node != master && redis_on(c, node) != NODE_REDIS_REPLICA)
+			return text_of(
+			    "first make sure that no other Redis, such as the one on %s, has newer data; then ",
+			    text_addr(&c->set->node[node]));
+	}
+	return "";
+}
+
 /* ---- the commands ---- */
 
 /* Returns a Sentinel that answers, if possible one that is not in a failover. */
@@ -89,22 +105,14 @@ const char *
 discard_monitor(const struct cause *c)
 {
 	static const char follow[] = "follow \"Point the Sentinels at the master\" in RUNBOOK.md";
-	int real = cause_sole_master_node(c->report, c->index), unknown = -1;
+	int real = cause_sole_master_node(c->report, c->index);
 	int holder = core_holder(c->core, c->index, c->report->now);
-	const char *check = "";
 
 	if (real == -1 || (holder != -1 && holder != real))
 		return text_of("%s; the nodes do not show which Redis is the real master", follow);
-	for (int node = 0; node < c->set->n_nodes; node++) {
-		if (node != real && redis_on(c, node) != NODE_REDIS_REPLICA)
-			unknown = node;
-	}
-	if (unknown != -1 && cause_forgotten_master(c->report, c->index) == -1)
-		check = text_of(
-		    "first make sure that no other Redis, such as the one on %s, has newer data; then ",
-		    text_addr(&c->set->node[unknown]));
-	return text_of(
-	    "%s%s, with the real master, %s", check, follow, text_addr(&c->set->node[real]));
+	return text_of("%s%s, with the real master, %s",
+	    cause_forgotten_master(c->report, c->index) == -1 ? check_others(c, real) : "", follow,
+	    text_addr(&c->set->node[real]));
 }
 
 static const char *
@@ -141,5 +149,8 @@ discard_step(const struct cause *c, enum discard what, const char *lead)
 	struct master_view m = report_master(c->report, c->index);
 	const char *why = doubt(c, what, &m);
 
-	return why != NULL ? look_first(why) : text_of("%s: %s", lead, command(c, what, &m));
+	if (why != NULL)
+		return look_first(why);
+	return text_of("%s%s: %s", what == DISCARD_PROMOTE ? check_others(c, m.node) : "", lead,
+	    command(c, what, &m));
 }

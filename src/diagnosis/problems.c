@@ -81,7 +81,7 @@ add_unless_symptom(const struct cause *c)
 	if (c->code == CODE_WRITES_PAUSED) {
 		if (p.paused++ == 0 || c->severity > p.pause.severity)
 			p.pause = *c;
-	} else if (!is_symptom(c) && !follows_from_a_sentinel(c)) {
+	} else if (c->code != CODE_REPLICA_AHEAD && !is_symptom(c) && !follows_from_a_sentinel(c)) {
 		causes_insert(&p.list, c);
 	}
 }
@@ -219,6 +219,16 @@ say_served(const struct report *r, struct cause *c)
 		cause_say(c, "%s %s up; %s", vips_text(first, n), n == 1 ? "is" : "are", c->text);
 }
 
+/* Lists such a replica even before an outage, because the end of the outage may overwrite it. */
+static void
+add_replica_ahead(const struct report *r, int instance)
+{
+	static struct cause c;
+
+	if (causes_look(r, cause_replica_ahead, instance, &c))
+		causes_insert(&p.list, &c);
+}
+
 const struct causes *
 problems_find(const struct report *r)
 {
@@ -230,8 +240,10 @@ problems_find(const struct report *r)
 		p.hosts_down |= (uint32_t)cause_host_is_down(r, node) << node;
 	CORE_EACH(i, r->core) {
 		p.root[i] = CODE_NONE;
-		if ((r->name == NULL || strcmp(r->name, r->slot[i].conf->name) == 0) &&
-		    outage_find(r, i, &o))
+		if (r->name != NULL && strcmp(r->name, r->slot[i].conf->name) != 0)
+			continue;
+		add_replica_ahead(r, i);
+		if (outage_find(r, i, &o))
 			add_outage(&o);
 	}
 	/* Two passes, so that the outages with data at stake come first. */
@@ -263,7 +275,8 @@ problems_next(const struct report *r, int instance)
 {
 	static struct outage o;
 
-	if ((outage_find(r, instance, &o) && o.cause.decisive) ||
+	if (causes_look(r, cause_replica_ahead, instance, &o.cause) ||
+	    (outage_find(r, instance, &o) && o.cause.decisive) ||
 	    causes_root(r, instance, &o.cause))
 		return o.cause.next;
 	return why_next(r, instance);

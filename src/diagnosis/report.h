@@ -14,6 +14,8 @@ struct report_past {
 	uint64_t epoch;          /* at which it did */
 	/* The former master, if the last change of master has lost writes. */
 	struct svip_addr lost_on;
+	struct svip_addr unsure_on; /* or if it is unknown whether it has */
+	bool harmless; /* there was a change of master, and it has lost no known write */
 };
 
 /* The input of every diagnosis and status reply. */

@@ -20,6 +20,7 @@
 #include "os/log.h"
 #include "priority/max_loss_status.h"
 #include "protect/protect.h"
+#include "readiness/copies.h"
 #include "readiness/readiness_status.h"
 #include "track_status.h"
 #include "util/text.h"
@@ -141,6 +142,7 @@ struct slot_snapshot {
 	bool rewrite_failed; /* as redis_server_rewrite_failed() */
 	struct reply_upstream upstream;    /* as redis_server_upstream() */
 	svip_ms behind_ms[SVIP_NODES_MAX]; /* the lag of each node's replica; -1 if unknown */
+	struct copies copies;
 	/*
 	 * When the handover's CLIENT PAUSE, which Redis has confirmed, expires; 0 if there is none.
 	 */

@@ -105,8 +105,9 @@ pause_until(const struct handover *h)
 	return h->pause.at + h->pause.ms;
 }
 
+/* Adds what the last readiness check has seen of the replicas. */
 static void
-copy_lags(int instance, struct slot *slot)
+copy_members(int instance, struct slot *slot)
 {
 	static struct member_list all;
 
@@ -115,6 +116,8 @@ copy_lags(int instance, struct slot *slot)
 	if (slot->readiness.epoch != slot->epochs.current ||
 	    !readiness_watch_members(instance, &all))
 		return;
+	if (slot->readiness.checked != 0)
+		slot->snapshot.copies = copies_read(instance, &all);
 	for (int k = 0; k < all.n; k++) {
 		if (all.replica[k].row.node != -1)
 			slot->snapshot.behind_ms[all.replica[k].row.node] =
@@ -162,7 +165,7 @@ copy_instance(const struct context *d, struct snapshot *to, int instance)
 		slot.snapshot.stop_began = slot.handover->began;
 	slot.snapshot.rewrite_failed = redis_server_rewrite_failed(d->redis, instance);
 	slot.snapshot.upstream = redis_server_upstream(d->redis, instance);
-	copy_lags(instance, &slot);
+	copy_members(instance, &slot);
 	slot.snapshot.auto_failover_paused = permit_paused();
 	slot.snapshot.no_aof = redis_server_volatile(d->redis, instance);
 	copy_network(instance, &slot);

@@ -314,23 +314,6 @@ SWEEP_BY(advice_does_not_start_a_master_with_an_old_snapshot, A, C, 1)
 	BETWEEN(lost_writes(), 0, 1);
 }
 
-/* After a power cut, the master's Redis exits at once, as it does if its files are damaged. */
-EVERYWHERE(advice_does_not_take_an_unknown_offset_for_a_lack_of_data)
-{
-	start(.manual = MANUAL, .before = append_only);
-	for (int h = A; h <= C; h++)
-		power_off(h);
-	run(1000);
-	for (int h = A; h <= C; h++)
-		power_on(h, AOF);
-	crash_redis(A);
-	run(5000);
-	for (int s = 5; s < 25; s++) {
-		SAYS(first_problem(OPERATOR, "next"), "wait for the failover*cannot tell");
-		run(1000);
-	}
-}
-
 /* The master answers the Sentinels while it loads, so its last known offset counts as outdated. */
 STORY(advice_does_not_take_an_outdated_offset_for_a_lack_of_data)
 {
@@ -453,6 +436,226 @@ EVERYWHERE(advice_repairs_the_network_if_all_hosts_are_cut_off)
 	run(10000);
 	obey(OPERATOR, 1);
 	CHECK(lost_writes() == 0);
+}
+
+/* ---- svipd does not know which copy has more ---- */
+
+static void
+require_a_replica(void)
+{
+	append_only();
+	for (int h = A; h <= C; h++)
+		world->redis[h].min_replicas = 1;
+}
+
+/* The master outlives the replicas by two seconds, so only its disk has those writes. */
+static void
+lose_power_everywhere(void)
+{
+	run(4000);
+	power_off(B);
+	power_off(C);
+	run(2000);
+	power_off(A);
+	run(1000);
+}
+
+ON_THE_STANDBYS(advice_boots_the_master_at_once_after_a_power_loss_everywhere)
+{
+	start(.manual = MANUAL, .before = require_a_replica);
+	lose_power_everywhere();
+	power_on(B, AOF);
+	power_on(C, AOF);
+	for (int ms = 0; ms < 12000; ms += 100) {
+		run(100);
+		SAYS(svipctl_status(OPERATOR), "!only then");
+		SAYS(svipctl_status(OPERATOR), "!Without appendonly");
+	}
+	SAYS(first_problem(OPERATOR, "next"), "bring 10.0.0.11 back now*cannot tell");
+	obey(OPERATOR, 1);
+	CHECK(master() == A && lost_writes() == 0);
+}
+
+/* The master's Redis exits at once after the boot, as it does if its files are damaged. */
+EVERYWHERE(advice_does_not_take_an_unknown_offset_for_a_lack_of_data)
+{
+	start(.manual = MANUAL, .before = append_only);
+	lose_power_everywhere();
+	for (int h = A; h <= C; h++)
+		power_on(h, AOF);
+	crash_redis(A);
+	run(5000);
+	for (int s = 5; s < 25; s++) {
+		SAYS(first_problem(OPERATOR, "next"),
+		    "start Redis on 10.0.0.11 now, unless its files are damaged*cannot tell");
+		SAYS(first_problem(OPERATOR, "next"), "!at least");
+		run(1000);
+	}
+}
+
+STORY(advice_names_the_host_to_boot_first_after_a_power_loss_everywhere)
+{
+	start(.before = append_only);
+	lose_power_everywhere();
+	power_on(C, AOF);
+	run(12000);
+	SAYS(first_problem(C, "next"), "bring the other hosts back up. Begin with 10.0.0.11");
+}
+
+/* svipd keeps running, so it has measured the replicas, but they have lost what they had then. */
+ON_THE_STANDBYS(advice_boots_the_master_if_the_replicas_have_restarted_since)
+{
+	start(.manual = MANUAL, .before = aof_on_a);
+	svipctl(A, "auto-failover pause");
+	run(4000);
+	power_off(A);
+	for (int h = B; h <= C; h++) {
+		crash_redis(h);
+		start_redis(h, SNAPSHOT, 0);
+	}
+	run(14000); /* Sentinel notices a restart within 10 s, and svipd 3 s later */
+	obey(OPERATOR, 1);
+	CHECK(master() == A && lost_writes() == 0);
+}
+
+/* The replicas have kept their memory, and the master has only an old snapshot. */
+SWEEP_BY(advice_of_a_new_svipd_does_not_start_a_master_with_an_old_snapshot, A, C, 1)
+{
+	start(.manual = true);
+	run(4000);
+	crash_redis(A);
+	kill_svipd(at);
+	start_svipd(at);
+	for (int ms = 0; ms < 8000; ms += 100) {
+		run(100);
+		SAYS(svipctl_status(at), "!next: start Redis");
+	}
+	SAYS(first_problem(at, "next"), "wait for the failover*cannot tell");
+	SAYS(first_problem(at, "next"), "!Without appendonly");
+	obey(at, 2);
+	BETWEEN(lost_writes(), 0, 1);
+}
+
+/* While it loads, Redis reports that it has no append-only file. */
+STORY(advice_does_not_take_a_loading_master_for_one_without_appendonly)
+{
+	start(.manual = true, .before = append_only);
+	run(4000);
+	restart_redis(A, 20000);
+	run(7000);
+	crash_redis(A);
+	run(7000);
+	SAYS(first_problem(B, "next"), "start Redis on 10.0.0.11");
+	SAYS(first_problem(B, "next"), "!ithout appendonly");
+}
+
+SWEEP_BY(advice_does_not_take_an_unknown_loss_for_none, B, C, 1)
+{
+	start(.before = append_only);
+	lose_power_everywhere();
+	power_on(B, AOF);
+	power_on(C, AOF);
+	expect(60000, "host.[BC] takes the VIP");
+	run(20000);
+	CHECK(lost_writes() > 0);
+	SAYS(first_problem(at, "next"), "cannot tell*Rescue writes from a former master");
+}
+
+/* An operator has promoted B, whose svipd is not running, and has made the master follow it. */
+STORY(advice_does_not_take_a_silent_node_for_one_without_a_master)
+{
+	start(.manual = true, .down_after_ms = 120000);
+	kill_svipd(B);
+	refuse(B, REDIS_PORT, BY_SENTINEL, "SLAVEOF", NOPERM);
+	tell_redis(B, "REPLICAOF NO ONE");
+	tell_redis(A, "REPLICAOF 10.0.0.12 6379");
+	run(40000);
+	SAYS(
+	    first_problem(A, "next"), "first make sure*10.0.0.12, has newer data*REPLICAOF NO ONE");
+}
+
+/* ---- a replica has more data than the master ---- */
+
+/* C has fallen behind and is then promoted, and the others cannot copy it so far. */
+static void
+promote_a_stale_replica(void)
+{
+	run(4000);
+	lock_out(C, true);
+	run(8000);
+	lock_out(A, true);
+	lock_out(B, true);
+	tell_redis(C, "CONFIG SET replica-priority 1");
+	run(11000);
+	tell_sentinel(A, "SENTINEL FAILOVER mymaster");
+	expect(10000, "host.C takes the VIP");
+}
+
+static void
+expect_rescue_first(int host)
+{
+	SAYS(first_problem(host, "text"), "the replica 10.0.0.1?:6379 *more data than the master");
+	SAYS(first_problem(host, "next"), "A replica has more data than the master");
+	SAYS(svipctl(host, "status"), "!BGSAVE");
+	SAYS(svipctl(host, "status"), "!masterauth");
+	SAYS(svipctl(host, "status"), "!REPLICAOF");
+	SAYS(svipctl(host, "check"), "!BGSAVE");
+}
+
+/* From 2 on, the Sentinels consider the replicas down, as they do if those cannot save. */
+SWEEP_BY(status_puts_a_replica_with_more_data_first, 0, 3, 1)
+{
+	start(.manual = MANUAL, .down_after_ms = 120000);
+	svipctl(A, "auto-failover pause");
+	promote_a_stale_replica();
+	run(20000);
+	for (int h = A; h <= B && at >= 2; h++)
+		refuse(h, REDIS_PORT, BY_SENTINEL, "PING", "MISCONF Redis is unable to persist");
+	fill_disk(C, true);
+	world->redis[C].disk_error = true;
+	run(90000);
+	CHECK(master() == C && lost_writes() > 0);
+	for (int h = A; h <= C; h++)
+		expect_rescue_first(h);
+	for (int h = A; h <= C; h++) {
+		permit(h);
+		fill_disk(h, false);
+	}
+	tell_redis(C, "SAVE");
+	repair_replication();
+	run(20000);
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl_status(h), "!more data");
+}
+
+/* The master restarts from an old snapshot, or with nothing. */
+SWEEP_BY(status_puts_a_replica_with_more_data_than_a_restarted_master_first, 0, 1, 1)
+{
+	start(.manual = true);
+	tell_redis(A, "SAVE");
+	run(8000);
+	break_replication(0);
+	crash_redis(A);
+	start_redis(A, at == 0 ? SNAPSHOT : EMPTY, 0);
+	run(30000);
+	for (int h = A; h <= C; h++)
+		expect_rescue_first(h);
+}
+
+/* Sentinel's messages advance the old master's offset, but clients have written nothing since. */
+SWEEP_BY(a_replica_that_only_cannot_sync_has_no_more_data, 0, 3, 1)
+{
+	start(.manual = MANUAL, .before = append_only);
+	lock_out(A, true);
+	if (at < 2)
+		SAYS(svipctl_handover(A, "now"), SUCCESS);
+	else
+		break_replication(0), restart_redis(A, 0);
+	for (int s = 0; s < 40; s++) {
+		run(1000);
+		for (int h = A; h <= C; h++)
+			SAYS(svipctl_status(h), "!more data than");
+	}
 }
 
 /* ---- a Redis outside the cluster ---- */
