@@ -148,9 +148,7 @@ explain_missing(const struct survey_sentinel *s)
 {
 	if (s->names != NULL)
 		return "does not confirm the current master";
-	if (s->refusal[0] != '\0')
-		return "answers with an error";
-	return s->listed ? "answers, but does not count yet" : "does not answer";
+	return s->refusal[0] != '\0' ? text_of("answers, but %s", s->refusal) : "does not answer";
 }
 
 bool
