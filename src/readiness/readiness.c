@@ -38,6 +38,10 @@ check_nodes(const struct survey *f, struct readiness *v)
 		    v, CODE_NO_HOLDER, "no node reports holding the address", "«svipctl why»");
 	if (!f->holds && f->node[f->self].unfit != NULL)
 		return refuse_own_node(f->node[f->self].unfit, v);
+	if (f->node[f->self].wrong_interface)
+		return readiness_refuse(v, CODE_WRONG_INTERFACE,
+		    "the VIP is configured on the wrong interface of this node",
+		    "«svipctl status»");
 	if (!f->holds && f->node[f->self].refuses_clients)
 		return readiness_refuse(v, CODE_NODE_UNFIT,
 		    "if this node held the VIP, clients would be refused: nothing would listen at that address",
