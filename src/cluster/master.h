@@ -20,13 +20,13 @@
 #include "priority/max_loss_watch.h"
 #include "priority/relink.h"
 #include "priority/steering.h"
-#include "priority/steering_share.h"
 #include "protect/repoint.h"
 #include "protect/restart_check.h"
 #include "readiness/readiness_watch.h"
 #include "readiness/replica_lag.h"
 #include "roster.h"
 #include "sample.h"
+#include "target_share.h"
 
 struct master {
 	/* cluster */
@@ -77,7 +77,7 @@ struct master {
 	/* priority */
 	struct steering steering;
 	struct relink relink;
-	struct steering_report report, peer_report[SVIP_NODES_MAX];
+	struct target_report report, peer_report[SVIP_NODES_MAX];
 	struct max_loss_watch max_loss;
 };
 

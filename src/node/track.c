@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "cluster/master.h"
+#include "cluster/target_share.h"
 #include "notify.h"
 #include "os/clock.h"
-#include "priority/steering_share.h"
 #include "runtime/context.h"
 #include "script_runs.h"
 
@@ -39,8 +39,8 @@ publish(int instance)
 
 	slot->track = r != NULL ? r->status : (struct track_status){ .verdict = TRACK_OFF };
 	slot_error_set(slot->errors->track, r != NULL ? r->line : "");
-	steering_share_flag(instance, STEERING_TRACK_FAILS, slot->track.verdict == TRACK_FAILING);
-	steering_share_flag(instance, STEERING_TRACK_UNSURE, r != NULL && !r->status.passed);
+	target_share_flag(instance, TARGET_TRACK_FAILS, slot->track.verdict == TRACK_FAILING);
+	target_share_flag(instance, TARGET_TRACK_UNSURE, r != NULL && !r->status.passed);
 }
 
 /* ---- runs ---- */
@@ -172,13 +172,13 @@ track_failing(int instance, int node)
 {
 	const struct context *d = context_get();
 	const struct track_status *own = &d->slot[instance].track;
-	unsigned flags = steering_share_flags(instance, node);
+	unsigned flags = target_share_flags(instance, node);
 
 	if (node == d->core.conf.self && own->passed && context_holds(instance))
 		return NULL;
-	if (flags & STEERING_TRACK_FAILS)
+	if (flags & TARGET_TRACK_FAILS)
 		return "its track-script fails";
-	if ((flags & STEERING_TRACK_UNSURE) && own->verdict == TRACK_FAILING)
+	if ((flags & TARGET_TRACK_UNSURE) && own->verdict == TRACK_FAILING)
 		return "its track-script has not passed its last run";
 	return NULL;
 }

@@ -7,11 +7,11 @@
 #include "cluster/address.h"
 #include "cluster/master.h"
 #include "cluster/sample.h"
+#include "cluster/target_share.h"
 #include "os/clock.h"
 #include "runtime/context.h"
 #include "runtime/permit.h"
 #include "runtime/records.h"
-#include "steering_share.h"
 
 svip_ms
 max_loss_watch_limit(int instance)
@@ -187,18 +187,18 @@ max_loss_watch_heard(int node, const struct heartbeat *hb)
 static struct max_loss_node
 report_of(int instance, int node, const char *unable)
 {
-	unsigned flags = steering_share_flags(instance, node);
+	unsigned flags = target_share_flags(instance, node);
 
-	if (unable == NULL && (flags & STEERING_ENFORCES) == 0)
+	if (unable == NULL && (flags & TARGET_LOSS_ENFORCED) == 0)
 		unable =
 		    node == context_get()->core.conf.self
 		        ? "its Redis refuses INFO: give redis-user +info"
 		        : "its svipd is too old, lacks the key, or may not read INFO: run svipctl status there";
 	return (struct max_loss_node){ .unable = unable,
-		.beyond = (flags & STEERING_BEYOND) != 0,
-		.everything = (flags & STEERING_EMPTY) != 0,
-		.lacks_s = (uint16_t)(flags >> STEERING_LAG_SHIFT),
-		.blocked = (flags & STEERING_BLOCKED) != 0 };
+		.beyond = (flags & TARGET_LOSS_BEYOND) != 0,
+		.everything = (flags & TARGET_LOSS_EMPTY) != 0,
+		.lacks_s = (uint16_t)(flags >> TARGET_LOSS_SECONDS_SHIFT),
+		.blocked = (flags & TARGET_LOSS_BLOCKED) != 0 };
 }
 
 void
@@ -210,11 +210,12 @@ max_loss_watch_share(int instance, bool blocked, const char *(*unable)(int, int)
 	bool on = max_loss_watch_limit(instance) != 0, beyond = on && w->block.behind;
 	bool enforced = true;
 
-	steering_share_flag(instance, STEERING_ENFORCES, on && !w->refused);
-	steering_share_flag(instance, STEERING_BEYOND, beyond && !w->block.within);
-	steering_share_flag(instance, STEERING_EMPTY, beyond && w->block.lack.everything);
-	steering_share_flag(instance, STEERING_BLOCKED, blocked);
-	steering_share_lag(instance, beyond ? w->block.lack.ms : 0);
+	target_share_flag(instance, TARGET_LOSS_ENFORCED, on && !w->refused);
+	target_share_flag(instance, TARGET_LOSS_BEYOND, beyond && !w->block.within);
+	target_share_flag(instance, TARGET_LOSS_EMPTY, beyond && w->block.lack.everything);
+	target_share_flag(instance, TARGET_LOSS_BLOCKED, blocked);
+	target_share_loss_seconds(
+	    instance, beyond ? (uint16_t)min_ms(w->block.lack.ms / 1000, UINT16_MAX) : 0);
 	if (!on)
 		return;
 	for (int node = 0; node < d->core.conf.n_nodes; node++) {

@@ -9,6 +9,7 @@
 
 #include "cluster/master.h"
 #include "cluster/sample.h"
+#include "cluster/target_share.h"
 #include "max_loss_watch.h"
 #include "os/clock.h"
 #include "os/log.h"
@@ -269,9 +270,9 @@ share_flags(int instance)
 	enum redis_server_result access =
 	    redis_server_config_access(context_get()->redis, instance);
 
-	steering_share_flag(instance, STEERING_DENIED, access == CONFIG_DENIED);
-	steering_share_flag(instance, STEERING_RENAMED, access == CONFIG_RENAMED);
-	steering_share_flag(instance, STEERING_NO_STORE, ipc_server_cannot_store());
+	target_share_flag(instance, TARGET_CONFIG_DENIED, access == CONFIG_DENIED);
+	target_share_flag(instance, TARGET_CONFIG_RENAMED, access == CONFIG_RENAMED);
+	target_share_flag(instance, TARGET_NO_STORE, ipc_server_cannot_store());
 }
 
 /* Like steering_unable(), but for priority 0, which needs no disk. */
@@ -286,14 +287,14 @@ cannot_block(int instance, int node)
 		return "its svipd only observes";
 	if (self)
 		share_flags(instance);
-	flags = steering_share_flags(instance, node);
+	flags = target_share_flags(instance, node);
 	if (flags == 0 && core_peer_state(&d->core, node, clock_ms()) != PEER_ALIVE)
 		return "its svipd is not heard: start it";
 	if (flags == 0)
 		return "its svipd is too old to change replica-priority: upgrade it";
-	if (flags & STEERING_RENAMED)
+	if (flags & TARGET_CONFIG_RENAMED)
 		return "its Redis has CONFIG renamed: use an ACL instead of rename-command";
-	if (flags & STEERING_DENIED)
+	if (flags & TARGET_CONFIG_DENIED)
 		return "its svipd may not change replica-priority: give redis-user +config|get +config|set +config|rewrite, then run svipctl check there";
 	return NULL;
 }
@@ -341,11 +342,11 @@ steering_tick(void)
 		max_loss_watch_share(
 		    s, priority_blocks(&master_of(s)->steering.priority), cannot_block);
 	}
-	soon |= steering_share_repeat(now);
+	soon |= target_share_repeat(now);
 	if (priority_store_sync() == PRIORITY_STORE_PENDING)
 		clock_alarm_unless_set(d->loop, &timer, STORE_POLL_MS);
 	else if (soon)
-		clock_alarm_unless_set(d->loop, &timer, STEERING_REPEAT_MS);
+		clock_alarm_unless_set(d->loop, &timer, TARGET_REQUEST_REPEAT_MS);
 }
 
 static void
@@ -368,7 +369,7 @@ steering_unable(int instance, int node)
 {
 	const char *why = cannot_block(instance, node);
 
-	if (why == NULL && (steering_share_flags(instance, node) & STEERING_NO_STORE) != 0)
+	if (why == NULL && (target_share_flags(instance, node) & TARGET_NO_STORE) != 0)
 		return "its svipd cannot store state files: see its log, and state-directory in svipd.conf(5)";
 	return why;
 }
@@ -409,7 +410,7 @@ steering_heard(int node, const struct heartbeat *hb)
 {
 	bool blocked = max_loss_watch_heard(node, hb);
 
-	if (steering_share_heard(node, hb) || blocked)
+	if (target_share_heard(node, hb) || blocked)
 		wake(0);
 }
 

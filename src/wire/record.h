@@ -36,7 +36,7 @@ struct record_position {
 struct record_steering {
 	uint64_t epoch;  /* the config-epoch of the master to be replaced */
 	uint64_t run_id; /* hash of the run id of the Redis to promote; 0: none */
-	unsigned flags;  /* enum steering_flag */
+	unsigned flags;  /* enum target_flag */
 };
 
 /* Where the clients' writes end in the replication stream of the sender's master. */

@@ -46,7 +46,6 @@ upward_calls='
 runtime/context             cluster/master_view      gives all features the same view of the master
 runtime/context             cluster/tracker          gives them the same answer on whether it is being replaced
 cluster/survey_read         priority/steering        a survey says whether this node can steer
-cluster/survey_read         priority/steering_share  and whether the other nodes can steer, or block their Redis
 cluster/survey_read         node/movers              a failing mover makes a node unfit for a handover
 cluster/survey_read         node/track               a failing track-script makes a node unfit
 cluster/tracker             failover/request         a failover that svipd has requested is one kind of running failover
