@@ -59,7 +59,7 @@ advise_on_script(struct cause *c)
 		otherwise = ", because this Redis may have writes that the master lacks";
 	else if (served_elsewhere)
 		otherwise = text_of(
-		    ", or end this Redis with «%s SHUTDOWN NOSAVE» and start it again; it then copies the data of the master, %s",
+		    ", or end this Redis with «%s SHUTDOWN NOSAVE» and start it again; it then copies the data of the master, %s, and any write that only it has is lost; svipctl history says whether one is known",
 		    cli, text_host(named.master));
 	cause_next(c,
 	    "«%s SCRIPT KILL» (or FUNCTION KILL); a script that has already written can't be killed: wait for it%s",

@@ -177,7 +177,7 @@ STORY(the_advice_for_a_busy_redis_changes_once_it_has_been_replaced)
 	SAYS(svipctl_status(A), "!SHUTDOWN");
 	expect(40000, "host.[BC] takes the VIP");
 	run(12000);
-	SAYS(svipctl_status(A), "SCRIPT KILL*SHUTDOWN NOSAVE");
+	SAYS(svipctl_status(A), "SCRIPT KILL*SHUTDOWN NOSAVE*any write that only it has is lost");
 	SAYS(svipctl_status(A), "!Sentinel's failover");
 	SAYS(svipctl(A, "status"), "!6.2 or later");
 	SAYS(svipctl(A, "check"), "!6.2 or later");
