@@ -230,7 +230,7 @@ dataset_judge_restart(const struct dataset_restart *r, const struct dataset *rep
 	if (came_back_empty(r))
 		return DATASET_LOST;
 
-	/* 4. An append-only file that was in use until the end has all writes. */
+	/* 4. An append-only file that was in use until the end counts as having all writes. */
 	if (r->now.aof && !r->other_aof)
 		return DATASET_NO_LOSS;
 

@@ -548,7 +548,7 @@ goes_first(const struct instance *in, const struct peer_instance *q)
 	       (in->claim_id != 0 && in->claim_epoch >= q->want_epoch);
 }
 
-/* Only a request to keep the addresses is ever refused. One for a promotion gets no answer. */
+/* Only a request to keep the addresses is refused. One for a promotion is granted or ignored. */
 static bool
 must_refuse(
     const struct core *c, const struct instance *in, const struct peer_instance *q, svip_ms now)

@@ -30,12 +30,13 @@
  *   KEEPING    KEEPING                    -                   LEASED (2)
  *   PROMOTED   PROMOTED, or KEEPING (3)   -                   LEASED (2)
  *
- *   (1) Only if consent_keeps().
+ *   (1) Only if consent_keeps(). Otherwise the node releases, or with on-quorum-loss = hold may
+ *       stay LEASED without a lease.
  *   (2) Only under the conditions for a node that holds nothing (doc/SAFETY.md, "Take").
  *   (3) If the request was one to keep the addresses.
  *
- * A restarted svipd continues LEASED as it is, and never PROMOTED. It continues the others as
- * KEEPING (record() in node/addresses.c).
+ * A restarted svipd continues LEASED and AWAITING as LEASED, EXTENDED and KEEPING as KEEPING, and
+ * never PROMOTED (record() in node/addresses.c).
  */
 
 /* ---- the node that the Sentinels named last ---- */

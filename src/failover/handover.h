@@ -134,15 +134,18 @@ enum handover_mode {
  *             DEAD         Redis has lost data in a restart      has the data   no       DONE
  *             DEAD_FORCED  --force, and lost data or no answer   best left      no       DONE
  *   STOPPING  LOSSLESS     at first                              catches up     yes      FAILED
- *             FORCED       time is up, or Redis cannot pause     may lag (1)    no       FAILED
+ *             FORCED       time is up, Redis gone or no pause    may lag (1)    no       FAILED
  *             DEAD         Redis has lost data in a restart      has the data   yes      FAILED
  *             DEAD_FORCED  forced, and lost data or no answer    best left (1)  no       FAILED
  *   AUTO      LOSSLESS     trigger_master_lives()                catches up     no (2)   FAILED
  *             DEAD         any other trigger                     has the data   no (2)   DONE
  *
  *   target   What the new master must have. One that "has the data" may lack what max-data-loss
- *            allows. handover_plan() has the rules.
+ *            allows. If Redis has lost data in a restart, any replica with more data will do,
+ *            even a blocked one. So will the best one left, if max-data-loss has made Sentinel
+ *            give up and was then turned off. handover_plan() has the rules.
  *   retries  Whether a failed attempt is repeated, as long as Sentinel cannot act on it any more.
+ *            A postponed attempt is repeated for HANDOVER_SETTLE_MS, whatever the kind.
  *   loss     The last step if the master has moved, but acknowledged writes may be lost.
  *
  *   (1) With auto-failover, only a replica that is in sync will do.

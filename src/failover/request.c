@@ -335,7 +335,7 @@ should_replace(const struct request *f, const struct record_request *r, svip_ms 
 	if (r->id == f->previous_id || r->state == REQUEST_ENDED)
 		return false;
 
-	/* 2. `f` is no longer pending, or the node that has made `r` may have given up on it. */
+	/* 2. `f` is no longer pending, or the node that has made `r` may have given up on `f`. */
 	if (!request_pending(f, newer ? now + SKEW_MS : now))
 		return true;
 

@@ -352,7 +352,7 @@ renew_or_end_pause(struct protect *g, const struct master_view *m, const struct 
 		end = find_pause_end(g, m);
 	}
 
-	/* 2. Writes are served without a reason, after the limit, and during a break. */
+	/* 2. Do not pause if there is no reason, after the limit, or during a break. */
 	if (g->reason == PROTECT_NONE || now >= end || now < g->rest)
 		return end_pause(g, now);
 
