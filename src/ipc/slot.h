@@ -20,8 +20,9 @@
 #include "os/log.h"
 #include "priority/max_loss_status.h"
 #include "protect/protect.h"
-#include "readiness/copies.h"
+#include "readiness/member_list.h"
 #include "readiness/readiness_status.h"
+#include "readiness/surplus.h"
 #include "track_status.h"
 #include "util/text.h"
 #include "vip/vip_network.h"
@@ -40,6 +41,20 @@ struct listing {
 	uint16_t other_port;
 	int absent;        /* consecutive checks that did not find the local Redis listed */
 	int dead, dead_at; /* the most dead replicas that a Sentinel lists, and which one */
+};
+
+/*
+ * What advice must know about the copies of a master's data, besides their measured lag
+ * (readiness/copies.c). All zero: nothing is known.
+ */
+struct copies {
+	bool master_no_aof; /* the master is known to have no append-only file */
+	enum {
+		REPLICAS_UNCHECKED,    /* none is known to run */
+		REPLICAS_RESTARTED,    /* none that runs has reached a master since its start */
+		REPLICAS_KEPT_RUNNING, /* one still has in memory what a master has sent it */
+	} replicas;
+	struct surplus surplus;
 };
 
 /* What auto-failover keeps besides its trigger (node/auto_failover.c). */

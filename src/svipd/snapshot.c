@@ -17,6 +17,7 @@
 #include "os/clock.h"
 #include "os/log.h"
 #include "os/sysctl.h"
+#include "readiness/copies.h"
 #include "readiness/readiness_watch.h"
 #include "reconfig/config_store.h"
 #include "reconfig/pending.h"
