@@ -13,7 +13,7 @@ from certificates import Authority
 from cluster import SENTINEL_PORT
 from netns import eventually
 from procedures import ASKPASS, CONF, SAFE, begin, fill, on_hosts, served, untyped, whole_again
-from servers import write
+from servers import REDIS_PASSWORD, write
 
 
 @pytest.mark.ci
@@ -481,3 +481,155 @@ def test_a_flushall_is_undone(make_cluster, product):
         keys += fill(c, "h1", f"after the {incident} repair")
         h1.follows("Undo an accidental FLUSHALL", 1, says="^no FLUSHALL", status=1, own={"FILE": file, "OFFSET": offset})
     whole_again(c, (h1, h2, h3), keys)
+
+
+def start_staging(c, redis):
+    """Starts an empty Redis and its Sentinel on the client's host, with production's master name and passwords, and lets it copy the VIP."""
+    common = f"bind *\nprotected-mode no\nrequirepass {REDIS_PASSWORD}\n"
+    for path, text in (("redis-6379.d/redis.conf", f"masterauth {REDIS_PASSWORD}\nuser sentinel on >its-own &* ~* +@all\n{redis}"),
+                       ("sentinel.d/sentinel.conf", f"sentinel monitor mymaster {c.address('client')} 6379 1\n"
+                        f"sentinel auth-pass mymaster {REDIS_PASSWORD}\nsentinel config-epoch mymaster 3\nsentinel current-epoch 3\n")):
+        conf = c.hosts["client"].dir / path
+        write(conf, f"{common}dir {conf.parent}\n{text}")
+    c.start_redis("client")
+    c.start_sentinel("client")
+    eventually(lambda: call(c, "client", "REPLICAOF", c.all_vips()[0], 6379), "staging copies production")
+
+
+def stop_staging(c):
+    for program in "redis-6379", "sentinel":
+        c.end("client", program)
+
+
+def let_staging_take_over(c, h1, redis=""):
+    """Its Sentinel has the higher epoch. The operator of staging then ends the copying, and deletes what has arrived."""
+    start_staging(c, redis)
+    h1.reports("the master, 10.77.0.99:6379, is not in `nodes`[^!]*A foreign Redis has joined")
+    assert call(c, "h1", "EXISTS", "old"), "the data is intact while staging is a replica"
+    call(c, "client", "REPLICAOF", "NO", "ONE")
+    call(c, "client", "FLUSHALL")
+
+
+def take_the_master_back(c, master, *replicas):
+    """Steps 1 to 4 of "A foreign Redis has joined". Returns the number of keys that step 3 has shown on each host."""
+    hosts, own = (master, *replicas), {"10.0.0.12": c.address(master.name)}
+    for host in hosts:
+        host.type("systemctl stop $R-sentinel")
+    stop_staging(c)
+    sizes = [int(host.type("$R-cli DBSIZE").split()[0]) for host in hosts]
+    master.type("svipctl history")
+    for _ in range(2):
+        master.type("$R-cli -e REPLICAOF NO ONE && $R-cli -e CONFIG REWRITE")
+        for host in replicas:
+            host.type("$R-cli -e REPLICAOF 10.0.0.12 6379 && $R-cli -e CONFIG REWRITE", own=own)
+    for host in hosts:
+        host.follows("Point the Sentinels at the master", own=own)
+    return sizes
+
+
+def forget_staging(c, hosts):
+    for host in hosts:
+        host.follows("Reset the Sentinels", own=ASKPASS)
+    assert [(view["replicas"], view["sentinels"]) for view in c.views().values()] == [(2, 3)] * 3
+
+
+def restore(master, file, auto_failover):
+    shutil.copy(file, master.path("/root/backup.rdb"))
+    left_out = {"svipctl auto-failover pause\n": "", "svipctl auto-failover resume\n": ""} if auto_failover == "off" else {}
+    master.follows("Restore a backup", says=" restored exit", own=left_out)
+
+
+@on_hosts
+def test_a_foreign_master_is_stopped_before_its_data_has_arrived(make_cluster, product):
+    c, h1, h2, h3 = begin(make_cluster, product, auto_failover="off")
+    keys = fill(c, "h1", "before")
+    let_staging_take_over(c, h1, "repl-diskless-sync-delay 300\n")  # as long as the transfer of much data
+    eventually(lambda: info(c, "h1").get("master_host") == c.address("client"), "h1 follows staging", patience=60, every=0.5)
+    assert min(take_the_master_back(c, h1, h2, h3)) > len(keys)
+    assert served(c, *keys) == "h1"
+    forget_staging(c, (h1, h2, h3))
+    whole_again(c, (h1, h2, h3), keys)
+
+
+@on_hosts
+@pytest.mark.parametrize("auto_failover", ["on", "off"])
+def test_a_foreign_master_has_overwritten_the_data(make_cluster, product, auto_failover):
+    c, *hosts = begin(make_cluster, product, auto_failover=auto_failover)
+    h1, h2, _ = hosts
+    keys = fill(c, "h1", "before")
+    eventually(lambda: call(c, "h2", "EXISTS", keys[-1]), "h2 has all writes")
+    h2.follows("Take a backup")
+    backup, = h2.path("/root").glob("backup-*.rdb")
+    for name in c.nodes:  # Sentinel waits that long, by default 3 minutes, before it points the replicas at staging.
+        with c.redis(name, SENTINEL_PORT) as s:
+            s.call("SENTINEL", "SET", "mymaster", "failover-timeout", 10000)
+    let_staging_take_over(c, h1)
+    eventually(lambda: not any(info(c, name).get("db0") or info(c, name)["loading"] == "1" for name in c.nodes), "all hosts are empty",
+               patience=70, every=1)
+
+    if auto_failover == "on":
+        eventually(c.holders, "svipd has moved the master back", patience=60)
+        stop_staging(c)
+        assert [host.type("$R-cli DBSIZE") for host in hosts] == ["0 exit 0"] * 3
+    else:
+        eventually(lambda: all(info(c, name).get("master_host") == c.address("client") for name in c.nodes), "all hosts follow staging",
+                   patience=70, every=1)
+        assert take_the_master_back(c, *hosts) == [0] * 3
+    for host in hosts:
+        host.sh("! grep -ra before /var/lib/$R")
+    eventually(c.holders, c.describe, patience=40)
+    forget_staging(c, hosts)
+    master, = (host for host in hosts if host.name in c.holders())
+    restore(master, backup, auto_failover)
+    whole_again(c, hosts, keys)
+
+
+@on_hosts
+def test_a_replica_with_more_data_than_the_master_is_saved(make_cluster, product):
+    """The master restarts from an old snapshot. It cannot write another, so the replicas cannot copy it."""
+    c, h1, h2, h3 = begin(make_cluster, product, redis="repl-diskless-sync no\n", auto_failover="off")
+    call(c, "h1", "SAVE")
+    keys = fill(c, "h1", "precious")
+    eventually(lambda: all(call(c, name, "EXISTS", keys[-1]) for name in c.nodes), "the replicas have all writes")
+    time.sleep(3)  # svipd samples the offsets.
+    for host in h1, h2:
+        host.sh("chmod a-w /var/lib/$R")
+    h1.sh("systemctl kill -s KILL $R-server")
+    h3.reports("^! [^!]*more data than the master[^!]*follow .A replica has more data than the master")
+    assert not call(c, "h1", "EXISTS", *keys)
+
+    h2.follows("A replica has more data than the master", says="^ERR", status=1)
+    h2.sh("chmod u+w /var/lib/$R")
+    copy = re.search(r"the copy is (\S+) exit", h2.repeats("A replica has more data than the master"))[1]
+    h2.type("ip route del blackhole 10.0.0.11")
+    h1.sh("chmod u+w /var/lib/$R")
+    h1.type("$R-cli BGSAVE")
+    eventually(lambda: all(info(c, name)["master_link_status"] == "up" for name in ("h2", "h3")), "the replicas have copied h1", patience=60)
+    assert not any(call(c, name, "EXISTS", *keys) for name in c.nodes), "only the copy has the writes now"
+    restore(h1, h2.path(copy), "off")
+    whole_again(c, (h1, h2, h3), keys)
+
+
+@on_hosts
+def test_redis_starts_again_when_the_included_user_is_removed(make_cluster, product):
+    c, *hosts = begin(make_cluster, product)
+    h1, h2, h3 = hosts
+    keys = fill(c, "h1", "before")
+    for host in hosts:  # The user is added without a restart, and the file is meant to keep it.
+        call(c, host.name, "ACL", "SETUSER", "app", "on", ">secret", "~*", "+@all")
+        host.sh("echo 'user app on >secret ~* +@all' >/etc/$R/users.conf; echo include /etc/$R/users.conf >>/etc/$R/$R.conf")
+    h1.sh(f"svipctl handover --to {c.address('h2')} && svipctl wait-ready")
+    h1.sh("systemctl restart $R-server || :")
+    eventually(lambda: h1.says("Duplicate user found") and h1.says("Start request repeated too quickly"), h1.journal, patience=30, every=0.5)
+
+    for host in h2, h3:
+        host.type("$R-cli -e CONFIG REWRITE")
+    for host in hosts:
+        host.sh("sed -i /^user/d /etc/$R/users.conf")
+    for _ in range(2):
+        h1.type("systemctl reset-failed $R-server && systemctl start $R-server")
+    h1.type("svipctl wait-ready")
+    for host in h3, h2:
+        host.follows("Restart Redis everywhere")
+    assert all("app" in call(c, name, "ACL", "USERS") for name in c.nodes)
+    whole_again(c, hosts, keys)
