@@ -289,12 +289,8 @@ STORY(the_loss_in_a_restart_that_cannot_be_judged_is_unknown)
 	SAYS(svipctl_handover(A, ""), SUCCESS);
 	run(3000);
 	m = master();
-	/* A full resynchronisation makes the replicas forget the earlier replication id. */
-	for (int h = A; h <= C; h++)
-		lock_out(h, true);
-	overflow_backlog(m);
-	for (int h = A; h <= C; h++)
-		lock_out(h, false);
+	/* As with Redis 6.2, its snapshot has no offset by which to compare it. */
+	world->redis[m].snapshot.id = 0;
 	run(10000);
 	for (int h = A; h <= C; h++)
 		kill_svipd(h);
