@@ -655,16 +655,42 @@ check_replicas(const struct survey *f, struct readiness *v)
 	return readiness_check_min_replicas(f, v);
 }
 
-void
-readiness_judge(const struct survey *f, struct readiness *v)
+/*
+ * SENTINEL CKQUORUM finds the Sentinels that cannot reach each other, but not those whose pings a
+ * Redis answers in their place.
+ */
+static bool
+check_votes_arrive(const struct survey *f, struct readiness *v)
+{
+	struct readiness scratch = { 0 };
+
+	if (readiness_check_election(f, &scratch))
+		return true;
+	for (const struct survey_sentinel *s = f->sentinel; s < f->sentinel + f->n_sentinels; s++) {
+		if (!readiness_check_announced(f, s, v))
+			return false;
+	}
+	return true;
+}
+
+/* A handover needs no election, so any other obstacle to one does not hold up planned work. */
+static void
+mention_election(const struct survey *f, struct readiness *v)
+{
+	struct readiness election = { 0 };
+
+	if (readiness_check_election(f, &election))
+		return;
+	text_fit(v->text, sizeof(v->text), text_of("%s; but %s", v->text, election.text));
+	if (v->advice[0] == '\0')
+		markup_fit(v->advice, sizeof(v->advice), election.advice);
+}
+
+static void
+describe_ready(const struct survey *f, struct readiness *v)
 {
 	int n = readiness_count_in_sync(f);
 
-	*v = (struct readiness){ 0 };
-	v->ready = check_nodes(f, v) && readiness_check_enabled(f, v) && check_sentinels(f, v) &&
-	           (f->bystander || check_replicas(f, v));
-	if (!v->ready)
-		return;
 	if (!f->holds) {
 		snprintf(v->text, sizeof(v->text), "%s holds the VIP, and the local Redis %s",
 		    f->holder, f->bystander ? "belongs to another master" : "is in sync");
@@ -676,4 +702,16 @@ readiness_judge(const struct survey *f, struct readiness *v)
 	if (!f->handover_on_stop)
 		snprintf(v->advice, sizeof(v->advice),
 		    "before you stop this host: «svipctl handover --all» (handover-on-stop is off)");
+}
+
+void
+readiness_judge(const struct survey *f, struct readiness *v)
+{
+	*v = (struct readiness){ 0 };
+	v->ready = check_nodes(f, v) && readiness_check_enabled(f, v) && check_sentinels(f, v) &&
+	           check_votes_arrive(f, v) && (f->bystander || check_replicas(f, v));
+	if (!v->ready)
+		return;
+	describe_ready(f, v);
+	mention_election(f, v);
 }

@@ -149,6 +149,11 @@ STORY(a_quorum_that_needs_the_masters_host_is_reported)
 	for (int h = A; h <= C; h++)
 		tell_sentinel(h, "SENTINEL SET mymaster quorum 3");
 	reported(20000, B, "sentinel-quorum");
+	/* A handover needs no election, so planned work may go on. */
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl_wait_ready(h, 5000),
+		    "\"ready\":true*but if this host failed, Sentinel could not fail over*quorum 2");
+	SAYS(svipctl_handover(A, ""), SUCCESS);
 }
 
 STORY(sentinels_that_have_voted_in_vain_are_reported)

@@ -118,6 +118,9 @@ a_majority_of_sentinels_must_remain(void **state)
 	EXPECT(f.sentinel[2].answered = false, "sentinel-unready", "sentinel-unready");
 	EXPECT(strcpy(f.sentinel[2].no_quorum, "NOQUORUM"), "sentinel-unready", "sentinel-unready");
 	EXPECT(f.sentinel[2].tilt = true, "ready", "ready");
+	/* Sentinels announce the address of a Redis: all do, or so few that an election works. */
+	EXPECT((ALL(remaining = 1), ALL(unreached = &host[2])), "sentinel-votes", "sentinel-votes");
+	EXPECT((f.sentinel[2].remaining = 1, f.sentinel[2].unreached = &host[1]), "ready", "ready");
 	EXPECT(f.sentinel[0].tilt = f.sentinel[1].tilt = f.sentinel[2].tilt = true,
 	    "sentinel-unready", "sentinel-unready");
 }

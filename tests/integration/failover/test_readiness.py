@@ -10,6 +10,7 @@ import time
 import pytest
 
 from cluster import SENTINEL_PORT
+from hostnames import HOSTNAMES, by_names, monitor_by_name, start_announced
 from netns import eventually, run, within
 from resp import RespError
 
@@ -265,3 +266,23 @@ def test_sentinels_that_announce_the_port_of_redis_cannot_vote(make_cluster):
     c = make_cluster(start=False, sentinel="sentinel announce-port 6379\n")
     c.start()
     assert answers(reported(c, "sentinel-votes", ":6379 as its address", "announce-port")) == (False, True, True)
+    refuses_to_be_ready(c)
+
+
+def refuses_to_be_ready(c):
+    for name in c.nodes:
+        told = c.svipctl(name, "wait-ready", "0")
+        assert told.returncode == 1 and "announce-port" in told.stdout, told
+
+
+def test_sentinels_that_announce_the_name_and_port_of_redis_cannot_vote(make_cluster, monkeypatch, tmp_path):
+    c = make_cluster(start=False, sentinel=HOSTNAMES + "sentinel announce-port 6379\n")
+    by_names(c, monkeypatch, tmp_path)
+    c.start(svipd=False)
+    for name in c.sentinels:
+        with c.redis(name, SENTINEL_PORT) as s:
+            s.call("SENTINEL", "CONFIG", "SET", "announce-ip", f"{name}.example")
+    monitor_by_name(c)
+    start_announced(c)
+    reported(c, "sentinel-votes", ":6379 as its address", "announce-port")
+    refuses_to_be_ready(c)
