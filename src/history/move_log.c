@@ -257,7 +257,9 @@ describe(const struct context *d, int instance, int last, int holder, svip_ms no
 	                                               : w->until);
 	m->hung_ms = w->hung_since != 0 ? w->until - w->hung_since : 0;
 	m->unwritable_ms = w->unwritable_ms;
-	m->measured = last == d->core.conf.self && !w->unwritable_longer;
+	/* While Redis rejects svipd's login, the outage may go on unseen, as during a load. */
+	m->measured = last == d->core.conf.self && !w->unwritable_longer &&
+	              !(self && d->core.inst[instance].role_refused);
 	m->process = process;
 	m->stamp_ms = restarted ? 0 : (svip_ms)((self ? clock_us() : peer->sent_us) / 1000);
 	return true;

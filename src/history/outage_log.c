@@ -157,7 +157,8 @@ find_redis_fault(const struct context *d, int instance, int node, svip_ms now)
 			since = named.alive;
 	}
 	text = text_of("Redis on %s %s", text_addr(&d->set->node[node]), texts[redis]);
-	return (struct fault){ text, { .at = since } };
+	/* A load begins with the start of Redis, so whatever hid that was part of the outage. */
+	return (struct fault){ text, { since, redis == NODE_REDIS_LOADING } };
 }
 
 static bool
@@ -311,8 +312,9 @@ note_fault(struct outage_log *l, const char *name, const struct fault *f, svip_m
 	    text_of("outage: clients are not served: %s; next: svipctl status", f->text));
 }
 
+/* `unproven`: the holder does not know the state of its Redis, so the outage may go on. */
 static void
-note_service(struct outage_log *l, const char *name, svip_ms now)
+note_service(struct outage_log *l, const char *name, bool unproven, svip_ms now)
 {
 	struct outage_span *o = &l->current;
 	svip_ms lasted = o->seen - o->start.at;
@@ -322,7 +324,7 @@ note_service(struct outage_log *l, const char *name, svip_ms now)
 		o->served = now;
 	if (lasted >= SHORTEST_MS && now - o->served < OUTAGE_SERVED_MS)
 		return;
-	lower_bound = o->start.may_be_earlier || o->served - o->seen > UNSURE_MS;
+	lower_bound = unproven || o->start.may_be_earlier || o->served - o->seen > UNSURE_MS;
 	if (o->logged) {
 		log_line(SET_LOG_NOTICE, name,
 		    text_of("outage: clients are served again after %s %lld s",
@@ -365,6 +367,9 @@ outage_log_tick(void)
 		if (f.text != NULL)
 			note_fault(l, d->slot[i].name, &f, now);
 		else if (holder != -1 && l->current.start.at != 0)
-			note_service(l, d->slot[i].name, now);
+			note_service(l, d->slot[i].name,
+			    node_report_of(&d->core, &d->slot[i], i, holder, now).redis ==
+			        NODE_REDIS_UNKNOWN,
+			    now);
 	}
 }

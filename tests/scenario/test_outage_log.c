@@ -243,6 +243,33 @@ SWEEP_BY(the_history_and_the_journal_have_all_that_is_known_of_an_outage, 0, OUT
 	}
 }
 
+/* While Redis rejects its login, svipd cannot tell whether clients are served. */
+SWEEP_BY(an_outage_that_a_password_hides_in_part_is_a_lower_bound, 0, 1, 1)
+{
+	start(.manual = at, .before = aof_on_a);
+	lock_out(B, true);
+	lock_out(C, true);
+	run(8000);
+	crash_redis(A);
+	run(2500);
+	for (enum user u = BY_SVIPD; u <= BY_CLIENT; u++)
+		refuse(A, REDIS_PORT, u, "", "NOAUTH Authentication required.");
+	start_redis(A, AOF, 12000);
+	run(4000);
+	permit(A);
+	run(20000);
+	CHECK(healthy() && holder() == A && longest_outage() > 14000);
+	for (int h = A; h <= C; h++) {
+		struct figure history = add_up_history(h);
+
+		/* Without auto-failover the VIP stays, so there is no move. */
+		CHECK(at ? history.ms == 0 : history.lower_bound);
+		BETWEEN(history.ms, 0, longest_outage());
+		BETWEEN(add_up_journal(h).ms, 1, longest_outage());
+	}
+	never(ENDS "about");
+}
+
 STORY(short_outages_that_repeat_are_counted)
 {
 	int counted = 0;
