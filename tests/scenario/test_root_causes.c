@@ -180,6 +180,9 @@ STORY(the_advice_for_a_busy_redis_changes_once_it_has_been_replaced)
 	SAYS(svipctl_status(A), "SCRIPT KILL*SHUTDOWN NOSAVE*any write that only it has is lost");
 	SAYS(svipctl_status(A), "!Sentinel's failover");
 	SAYS(svipctl(A, "status"), "!6.2 or later");
+	run(20000);
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl_status(h), "failover: *Redis on 10.0.0.11 is down or unresponsive");
 	SAYS(svipctl(A, "check"), "!6.2 or later");
 	crash_redis(A);
 	run(12000);
