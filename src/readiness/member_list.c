@@ -178,6 +178,9 @@ is_better(const struct member_replica *a, const struct member_replica *b)
 {
 	if (a->link == OBSTACLE_NONE && b->link == OBSTACLE_NONE)
 		return a->row.listed.priority != 0 && b->row.listed.priority == 0;
+	/* If neither was measured, as after a restart of svipd, Sentinel has their offsets. */
+	if (a->link == OBSTACLE_UNKNOWN && b->link == OBSTACLE_UNKNOWN)
+		return a->row.listed.offset > b->row.listed.offset;
 	return b->link != OBSTACLE_NONE && (a->link == OBSTACLE_NONE || a->offset > b->offset);
 }
 

@@ -394,6 +394,27 @@ EVERYWHERE(advice_promotes_a_replica_with_priority_0_that_has_the_data)
 	BETWEEN(lost_writes(), 0, 1);
 }
 
+/* In the last two steps, the replica that has the data has loaded it from a snapshot. */
+SWEEP_BY(advice_of_a_new_svipd_unblocks_the_replica_that_has_the_data, 0, 3, 1)
+{
+	int stale = at % 2 ? B : C, good = at % 2 ? C : B;
+
+	start(.manual = true);
+	lock_out(stale, true);
+	for (int h = B; h <= C; h++)
+		tell_redis(h, "CONFIG SET replica-priority 0");
+	tell_redis(good, "CONFIG REWRITE");
+	run(15000);
+	crash_redis(A);
+	if (at >= 2)
+		restart_redis(good, 0);
+	kill_svipd(B);
+	start_svipd(B);
+	run(45000);
+	SAYS(first_problem(B, "next"),
+	    text("promote the best replica*-h %s *replica-priority 100", net_address(good)));
+}
+
 EVERYWHERE(advice_names_the_permission_that_sentinel_lacks)
 {
 	start(.manual = MANUAL);
