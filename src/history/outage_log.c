@@ -7,6 +7,7 @@
 
 #include "cluster/master.h"
 #include "ipc/node_report.h"
+#include "node/client_probe.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "runtime/context.h"
@@ -24,15 +25,6 @@ enum {
 	PERIOD_MS = 60000,
 	BURST = 3,
 };
-
-/* The timing of node/client_probe.c. */
-enum { CLIENTS_FIRST_MS = 1000, CLIENTS_ANSWER_MS = 2000 };
-
-static svip_ms
-clients_period_ms(const struct settings *set)
-{
-	return set->auto_failover ? 5000 : 15000;
-}
 
 struct fault {
 	const char *text; /* NULL if none is known */
@@ -96,12 +88,13 @@ watch_probes(const struct context *d, int instance, svip_ms now)
 		if (clients_served(f->word))
 			some_pass = true;
 		else
-			failed = f->word == CLIENTS_SILENT ? now - CLIENTS_ANSWER_MS : now;
+			failed = f->word == CLIENTS_SILENT ? now - CLIENT_PROBE_ANSWER_MS : now;
 	}
 	l->probe_failed = failed != 0 ? l->probe_failed ?: failed : 0;
 	/* A probe that has passed is at most one period old, and clients were served then. */
 	if (failed != 0 && some_pass)
-		l->probe_failed = max_ms(l->probe_failed, now - clients_period_ms(d->set));
+		l->probe_failed =
+		    max_ms(l->probe_failed, now - client_probe_period_ms(d->set->auto_failover));
 }
 
 /* Clients that fail the first probe after a move have never been served by the new holder. */
@@ -111,8 +104,9 @@ date_probe_fault(int instance)
 	const struct move_log *moves = &master_of(instance)->moves;
 	svip_ms failed = master_of(instance)->outages.probe_failed;
 
-	if (moves->move.why != MOVE_FOUND &&
-	    failed - moves->since < CLIENTS_FIRST_MS + CLIENTS_ANSWER_MS + OUTAGE_SERVED_MS)
+	if (moves->move.why != MOVE_FOUND && failed - moves->since < CLIENT_PROBE_SOON_MS +
+	                                                                 CLIENT_PROBE_ANSWER_MS +
+	                                                                 OUTAGE_SERVED_MS)
 		return (struct outage_start){ moves->since, false };
 	return (struct outage_start){ failed, true };
 }

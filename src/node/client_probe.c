@@ -22,12 +22,6 @@
 #include "wire/replication_reply.h"
 
 enum {
-	EVERY_MS = 15000,
-	/* The interval between probes with auto-failover, which acts on their results. */
-	OFTEN_MS = 5000,
-	/* The delay of the next probe after the VIP has moved. */
-	SOON_MS = 1000,
-	ANSWER_MS = 2000,
 	/* The least time for which a proxy must keep an idle connection open. */
 	IDLE_MS = 250,
 	COMPLAIN_MS = 600000,
@@ -79,7 +73,7 @@ end(enum clients_word w)
 		slot->clients.next = f->at + CLIENTS_RETRY_MS;
 	else
 		slot->clients.next =
-		    f->at + (context_get()->set->auto_failover ? OFTEN_MS : EVERY_MS);
+		    f->at + client_probe_period_ms(context_get()->set->auto_failover);
 	/* Go on to the instance's next address, but after a failure probe the same one again. */
 	if (clients_served(w))
 		f->address = (uint8_t)((f->address + 1) % slot->conf->n_addresses);
@@ -172,7 +166,7 @@ on_idle_down(struct probe *p, enum rconn_why why, const char *text)
 static void
 begin_idle_probe(void)
 {
-	static const struct probe_owner owner = { ANSWER_MS, 0, NULL, on_idle_down };
+	static const struct probe_owner owner = { CLIENT_PROBE_ANSWER_MS, 0, NULL, on_idle_down };
 	static const struct set_auth none;
 	svip_ms now = clock_ms();
 
@@ -262,7 +256,7 @@ choose_target(const struct context *d, struct slot *slot, struct target *to)
 static void
 ask(struct context *d, int instance)
 {
-	static const struct probe_owner owner = { ANSWER_MS, 0, on_up, on_down };
+	static const struct probe_owner owner = { CLIENT_PROBE_ANSWER_MS, 0, on_up, on_down };
 	struct slot *slot = &d->slot[instance];
 	struct clients_found *own = &slot->clients.own;
 	struct target to;
@@ -352,7 +346,7 @@ client_probe_tick(void)
 		about->holder = (int8_t)holder;
 		about->own.word = CLIENTS_UNKNOWN;
 		about->own.failures = 0;
-		about->next = now + SOON_MS;
+		about->next = now + CLIENT_PROBE_SOON_MS;
 	}
 	for (int k = 0; k < n && k < AT_ONCE_MAX && c.probe.conn == NULL && d->set->client_check;
 	     k++) {
@@ -368,7 +362,7 @@ client_probe_tick(void)
 		 */
 		elsewhere = d->core.conf.observe ? ifcache_first(s) == NULL
 		                                 : holder != -1 && holder != d->core.conf.self;
-		d->slot[s].clients.next = now + EVERY_MS;
+		d->slot[s].clients.next = now + CLIENT_PROBE_EVERY_MS;
 		if (elsewhere && d->slot[s].master.port != 0)
 			ask(d, s);
 	}

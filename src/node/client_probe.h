@@ -10,6 +10,20 @@
 
 #include "ipc/client_status.h"
 
+enum {
+	CLIENT_PROBE_EVERY_MS = 15000,
+	CLIENT_PROBE_OFTEN_MS = 5000, /* with auto-failover, which acts on the results */
+	CLIENT_PROBE_SOON_MS = 1000,  /* the delay of the next probe after the VIP has moved */
+	CLIENT_PROBE_ANSWER_MS = 2000,
+};
+
+/* Returns the interval between two probes that pass. */
+static inline svip_ms
+client_probe_period_ms(bool auto_failover)
+{
+	return auto_failover ? CLIENT_PROBE_OFTEN_MS : CLIENT_PROBE_EVERY_MS;
+}
+
 /* Starts a probe if one is due. Call it with each heartbeat. */
 void client_probe_tick(void);
 void client_probe_soon(void); /* makes every instance's probe due */
