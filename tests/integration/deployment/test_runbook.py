@@ -415,6 +415,7 @@ def test_a_host_is_replaced_from_top_to_bottom(make_cluster, product):
     h3.repeats("Replace a host")
     h1.follows("Replace a host", 1, says="not a connected replica", status=1)
     copy_files(h2, h3, lambda: h2.repeats("Replace a host", 1))
+    assert "Redis runs there" in h1.sh(f"touch input; ({h2.path('/root/command').read_text()}) || :")
     h3.repeats("Replace a host", 2)
     copy_files(h2, h3, lambda: h2.repeats("Replace a host", 3))
     h3.repeats("Replace a host", 4)
