@@ -178,6 +178,24 @@ SWEEP_BY(a_master_that_has_begun_to_persist_is_waited_for, 0, 1, 1)
 	CHECK(healthy() && holder() == A && lost_writes() == 0);
 }
 
+/* `at` shifts the change against the period of the readiness check. */
+SWEEP_BY(a_new_append_only_file_is_noticed_within_a_second, 0, 2000, 1000)
+{
+	start(.before = persist_nothing);
+	run(at);
+	persist(A, AOF);
+	run(1000);
+	lock_out(B, true);
+	lock_out(C, true);
+	run(200);
+	stop_redis(A);
+	run(2000);
+	start_redis(A, AOF, 0);
+	run(5000);
+	never(FAILOVER);
+	CHECK(holder() == A && lost_writes() == 0);
+}
+
 /* The replicas lack a moment, but the master would come back with less. */
 SWEEP_BY(a_master_that_has_ceased_to_persist_is_not_waited_for, 0, 1, 1)
 {
