@@ -29,7 +29,7 @@ struct setup {
 	uint64_t id; /* of the instance; 0 if nothing has been read */
 	/* Indexed like set->node or set->sentinel; may be SETTING_UNKNOWN. */
 	int value[SETUP_KEYS][SVIP_NODES_MAX];
-	char config_file[SET_PATH_MAX]; /* of the local Redis; empty if unknown or none */
+	char config_file[SET_PATH_MAX]; /* of the local Redis; empty if there is none to check */
 };
 
 static inline const char *

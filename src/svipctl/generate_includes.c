@@ -38,7 +38,8 @@ generate_includes_check(struct generate_conn *sentinel, const char *name, const 
 	char path[SET_PATH_MAX];
 	const char *text = "";
 
-	if (info != NULL && config_reply_file(info, path, sizeof(path)))
+	if (info != NULL && !config_reply_accepts_duplicates(info) &&
+	    config_reply_file(info, path, sizeof(path)))
 		verdict = redis_conf_check(path, &text);
 	if (verdict >= REDIS_CONF_INCOMPLETE)
 		generate_complain(name, text);

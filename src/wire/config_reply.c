@@ -64,3 +64,19 @@ config_reply_file(const struct redisReply *r, char *out, size_t size)
 	}
 	return false;
 }
+
+bool
+config_reply_accepts_duplicates(const struct redisReply *r)
+{
+	struct span info, line, name, major;
+	uint64_t number;
+
+	if (!reply_span(r, &info))
+		return false;
+	while (reply_next(&info, '\n', &line)) {
+		if (reply_next(&line, ':', &name) && reply_is(name, "redis_version"))
+			return reply_next(&line, '.', &major) &&
+			       reply_number(major, INT32_MAX, &number) && number < 7;
+	}
+	return false;
+}

@@ -33,4 +33,10 @@ int config_reply_number(const struct redisReply *);
  */
 bool config_reply_file(const struct redisReply *, char *out, size_t size);
 
+/*
+ * Returns true if a reply to INFO is from a Redis before 7.0. That starts with a user that is
+ * defined twice, and CONFIG REWRITE adds no modules (ACLLoadConfiguredUsers() in acl.c of 6.2).
+ */
+bool config_reply_accepts_duplicates(const struct redisReply *);
+
 #endif

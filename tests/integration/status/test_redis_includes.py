@@ -5,7 +5,7 @@ import json
 import subprocess
 
 import pytest
-from cluster import program
+from cluster import program, server
 
 
 def generate(c, host):
@@ -19,6 +19,25 @@ def rows(c, host):
 
 
 @pytest.mark.ci
+def test_an_included_user_is_warned_of_only_if_this_server_would_refuse_to_start(make_cluster, tmp_path):
+    users = tmp_path / "users.conf"
+    users.write_text("user app on >secret ~* &* +@all\n")
+    c = make_cluster(redis=f"include {users}\n")
+    c.wait_sentinels()
+    warned = [bool(rows(c, "h3")[1]), "defines a user" in generate(c, "h3").stderr]
+    with c.redis("h3") as redis:
+        redis.call("CONFIG", "REWRITE")
+    c.kill_redis("h3")
+    argv = ["ip", "netns", "exec", c.hosts["h3"].ns, server("server"), f"{c.hosts['h3'].dir}/redis-6379.d/redis.conf", "--port", "0"]
+    # A Redis that accepts the file exits too, because it has nowhere to listen.
+    ended = subprocess.run([*argv, "--logfile", ""], capture_output=True, text=True, timeout=30)
+    refused = "Duplicate user found" in ended.stderr
+    assert refused or "Configured to not listen anywhere" in ended.stdout, ended
+    assert warned == [refused, refused]
+
+
+@pytest.mark.ci
+@pytest.mark.redis7
 def test_generate_and_check_warn_of_an_included_user_until_the_runbook_is_followed(make_cluster, tmp_path):
     users = tmp_path / "users.conf"
     users.write_text("# the application\nuser app on >secret ~* &* +@all\n")
