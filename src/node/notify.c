@@ -80,7 +80,7 @@ explain_change(const struct history_entry *h, int error)
 		return text_of(": %s", strerror(error));
 	/* A true master has this reason, too, until svipd has checked its role and data. */
 	if (h->to == CORE_WAITING && h->reason == WHY_REDIS_NOT_MASTER)
-		return ": the Sentinels name this node, and svipd is still checking the local Redis";
+		return " (the Sentinels name this node, and svipd is still checking the local Redis)";
 	return "";
 }
 

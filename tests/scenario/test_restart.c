@@ -44,7 +44,7 @@ STORY(the_log_explains_why_a_true_master_waits_at_its_start)
 	freeze_redis(A, true);
 	for (int h = A; h <= C; h++)
 		start_svipd(h);
-	expect(100, "svipd.A * -> waiting reason=redis-not-master *still checking the local Redis");
+	expect(100, "svipd.A * -> waiting reason=redis-not-master *vip=" VIP " (*still checking*)");
 	freeze_redis(A, false);
 	expect(2000, "host.A takes the VIP");
 	CHECK(count("still checking") == 1);
