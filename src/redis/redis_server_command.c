@@ -77,8 +77,8 @@ redis_server_resume_pings(struct redis_server *set, int instance)
 
 /* ---- clients ---- */
 
-static void
-on_client_kill_reply(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+void
+redis_server_on_kill_reply(void *ctx, uint64_t tried, const struct redisReply *reply, svip_ms asked)
 {
 	struct link *l = ((struct rkeep *)ctx)->ctx;
 	char text[REPLY_TEXT_MAX];
@@ -88,15 +88,15 @@ on_client_kill_reply(void *ctx, uint64_t tag, const struct redisReply *reply, sv
 		return;
 	fault = reply->type == REDIS_REPLY_INTEGER ? REPLY_FINE : REPLY_ERROR;
 	l->set->owner->ended(
-	    l->instance, (int)reply->integer, fault, reply_text(reply, fault, text));
+	    l->instance, tried ? -1 : (int)reply->integer, fault, reply_text(reply, fault, text));
 }
 
 /* Queues CLIENT KILL LADDR, without flushing. */
 static int
 kill_clients_at(struct link *l, const char *laddr)
 {
-	return rconn_command(
-	    l->keep.conn, RCONN_WORDS("CLIENT", "KILL", "LADDR", laddr), on_client_kill_reply, 0);
+	return rconn_command(l->keep.conn, RCONN_WORDS("CLIENT", "KILL", "LADDR", laddr),
+	    redis_server_on_kill_reply, false);
 }
 
 int

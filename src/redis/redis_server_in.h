@@ -71,6 +71,8 @@ int redis_server_read_min_replicas(struct link *);
 void redis_server_note_config_access(struct link *, const struct redisReply *);
 void redis_server_note_rewrite(struct link *, const struct redisReply *);
 
+/* Handles a reply to CLIENT KILL LADDR. The tag is true if it only tested the permission. */
+rconn_answer redis_server_on_kill_reply;
 /* Handles a reply to REPLICAOF of which only the permission matters. */
 rconn_answer redis_server_on_replicaof_tried;
 

@@ -17,19 +17,6 @@ on_pause_tried(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms 
 	l->set->owner->writes(l->instance, -1, fault, reply_text(reply, fault, text));
 }
 
-static void
-on_kill_tried(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
-{
-	struct link *l = ((struct rkeep *)ctx)->ctx;
-	char text[REPLY_TEXT_MAX];
-	enum reply_fault fault;
-
-	if (reply == NULL)
-		return;
-	fault = reply->type == REDIS_REPLY_INTEGER ? REPLY_FINE : REPLY_ERROR;
-	l->set->owner->ended(l->instance, -1, fault, reply_text(reply, fault, text));
-}
-
 void
 redis_server_on_replicaof_tried(
     void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
@@ -78,8 +65,8 @@ redis_server_try(struct redis_server *set, int instance)
 	if (set->conf->hold_writes)
 		rconn_command(
 		    l->keep.conn, RCONN_WORDS("CLIENT", "PAUSE", "0", "WRITE"), on_pause_tried, 0);
-	rconn_command(
-	    l->keep.conn, RCONN_WORDS("CLIENT", "KILL", "LADDR", "0.0.0.0:0"), on_kill_tried, 0);
+	rconn_command(l->keep.conn, RCONN_WORDS("CLIENT", "KILL", "LADDR", "0.0.0.0:0"),
+	    redis_server_on_kill_reply, true);
 	if (set->conf->n_nodes > 1) {
 		rconn_command(l->keep.conn, RCONN_WORDS("REPLICAOF", "svipd", "permission-check"),
 		    redis_server_on_replicaof_tried, 0);
