@@ -115,7 +115,7 @@ note_release(const struct context *d, int instance, int last, svip_ms now)
 {
 	struct move_log *w = &master_of(instance)->moves;
 	bool self = last == d->core.conf.self;
-	struct outage_start outage = outage_log_find_start(instance, last, now);
+	struct outage_start outage = outage_log_note_release(instance, last, now);
 	svip_ms since = min_ms(w->failed_since ?: now, outage.at ?: now);
 
 	w->lost = true;

@@ -112,7 +112,7 @@ date_probe_fault(int instance)
 }
 
 struct outage_start
-outage_log_find_start(int instance, int holder, svip_ms now)
+outage_log_note_release(int instance, int holder, svip_ms now)
 {
 	const struct outage_log *l = &master_of(instance)->outages;
 

@@ -45,9 +45,9 @@ struct outage_log {
 void outage_log_tick(void);
 
 /*
- * Returns since when the clients have not been served at `holder`, which has just lost the VIP. The
- * history counts from there, so that it agrees with the log.
+ * Notes the state of Redis at `holder`, which has just lost the VIP, and returns since when clients
+ * have not been served there. The history counts from then, so that it agrees with the log.
  */
-struct outage_start outage_log_find_start(int instance, int holder, svip_ms now);
+struct outage_start outage_log_note_release(int instance, int holder, svip_ms now);
 
 #endif
