@@ -361,6 +361,52 @@ check_includes(struct found *f, const char *name, const redisReply *redis)
 		generate_includes_check(&f->sentinel, name, generate_field(redis, "runid"));
 }
 
+static bool
+has_same_address(const redisReply *a, const redisReply *b)
+{
+	return strcmp(generate_field(a, "ip"), generate_field(b, "ip")) == 0 &&
+	       strcmp(generate_field(a, "port"), generate_field(b, "port")) == 0;
+}
+
+/* Returns true if a Sentinel announces the address of the master, or of a connected replica. */
+static bool
+announces_redis(const redisReply *sentinel, const redisReply *master, const redisReply *replicas)
+{
+	for (size_t i = 0; i < replicas->elements; i++) {
+		const redisReply *replica = replicas->element[i];
+
+		if (has_same_address(sentinel, replica) && !is_down(replica) &&
+		    strcmp(generate_field(replica, "master-link-status"), "ok") == 0)
+			return true;
+	}
+	return has_same_address(sentinel, master) && !is_down(master);
+}
+
+/* Collects the other Sentinels that the queried one knows for this master. */
+static void
+add_other_sentinels(struct found *f, const redisReply *master, const redisReply *replicas)
+{
+	const char *name = generate_field(master, "name");
+	redisReply *r = ask(&f->sentinel, name, "SENTINEL SENTINELS %s", name);
+
+	for (size_t i = 0; i < r->elements; i++) {
+		uint16_t port = (uint16_t)atoi(generate_field(r->element[i], "port"));
+		struct svip_host h;
+
+		if (port == 0 || !svip_host_parse(generate_field(r->element[i], "ip"), port, &h))
+			continue;
+		if (announces_redis(r->element[i], master, replicas))
+			generate_fail(text_host(&h),
+			    "a Sentinel announces this as its address, but it is a Redis, so that Sentinel can't be asked for its vote: in each sentinel.conf, remove `sentinel announce-port`, or give it the port at which the others reach that Sentinel; then restart the changed Sentinels, one at a time");
+		if (!is_down(r->element[i]) ||
+		    atoll(generate_field(r->element[i], "last-ok-ping-reply")) < SILENT_MS)
+			add_sentinel(f, &h);
+		else if (f->n_down < DOWN_MAX && svip_host_find(&h, f->down, f->n_down) == -1)
+			f->down[f->n_down++] = h;
+	}
+	freeReplyObject(r);
+}
+
 static void
 look_at_master(struct found *f, const struct given *g, const redisReply *master)
 {
@@ -393,21 +439,7 @@ look_at_master(struct found *f, const struct given *g, const redisReply *master)
 	unlisted = atol(generate_field(master, "num-slaves")) - (long)r->elements;
 	if (unlisted > 0)
 		add_unlisted(f, g, name, r, unlisted);
-	freeReplyObject(r);
-	/* Collect the other Sentinels that this Sentinel knows. */
-	r = ask(&f->sentinel, name, "SENTINEL SENTINELS %s", name);
-	for (size_t i = 0; i < r->elements; i++) {
-		uint16_t port = (uint16_t)atoi(generate_field(r->element[i], "port"));
-		struct svip_host h;
-
-		if (port == 0 || !svip_host_parse(generate_field(r->element[i], "ip"), port, &h))
-			continue;
-		if (!is_down(r->element[i]) ||
-		    atoll(generate_field(r->element[i], "last-ok-ping-reply")) < SILENT_MS)
-			add_sentinel(f, &h);
-		else if (f->n_down < DOWN_MAX && svip_host_find(&h, f->down, f->n_down) == -1)
-			f->down[f->n_down++] = h;
-	}
+	add_other_sentinels(f, master, r);
 	freeReplyObject(r);
 }
 

@@ -182,9 +182,9 @@ def test_whatever_it_writes_svipd_reads_as_the_same(make_cluster):
             assert "rc=0" in answer, (user, name, answer)
 
 
-def attempt(c, *args):
+def attempt(c, *args, sentinel=SENTINEL):
     with netns.inside(c.hosts["h2"].ns):
-        return subprocess.run([program("svipctl"), "config", "generate", "--sentinel", SENTINEL, *map(str, args)],
+        return subprocess.run([program("svipctl"), "config", "generate", "--sentinel", sentinel, *map(str, args)],
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
 
 
@@ -455,6 +455,24 @@ def test_a_sentinel_that_announces_a_loopback_address_is_refused(make_cluster):
     with c.redis("h3", SENTINEL_PORT) as sentinel:
         sentinel.call("SENTINEL", "CONFIG", "SET", "announce-ip", "127.0.0.1")
     netns.eventually(lambda: "127.0.0.1:26379: a Sentinel announces this loopback address" in attempt(c).stderr, "it is refused", patience=30)
+
+
+@pytest.mark.ci
+def test_a_sentinel_that_announces_the_port_of_redis_is_refused_until_that_is_corrected(make_cluster):
+    c = make_cluster(start=False, probe=False)
+    c.start(svipd=False)
+    c.wait_sentinels()
+    for host, address, asked in (("h3", "10.77.0.13", "10.77.0.11"), ("h1", "10.77.0.11", "10.77.0.12")):  # a replica and the master
+        def run():
+            return attempt(c, sentinel=f"{asked}:{SENTINEL_PORT}")
+
+        with c.redis(host, SENTINEL_PORT) as sentinel:
+            sentinel.call("SENTINEL", "CONFIG", "SET", "announce-port", "6379")
+            netns.eventually(lambda: run().returncode != 0, "it is refused", patience=30)
+            assert_refused(run(), f"{address}:6379: a Sentinel announces this as its address")
+            assert "announce-port" in run().stderr
+            sentinel.call("SENTINEL", "CONFIG", "SET", "announce-port", "0")
+        netns.eventually(lambda: f'"{address}:{SENTINEL_PORT}"' in run().stdout, "the file has that Sentinel", patience=30)
 
 
 @pytest.mark.ci
