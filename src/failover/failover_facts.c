@@ -6,6 +6,7 @@
 
 #include "cluster/address.h"
 #include "cluster/master.h"
+#include "cluster/master_disk.h"
 #include "ipc/orphan.h"
 #include "node/movers.h"
 #include "os/clock.h"
@@ -161,9 +162,7 @@ read_master(
 	m->overdue = t->kind != TRIGGER_NONE && t->suspect <= now - HANDOVER_STOP_MS;
 	m->aof = subject->remote ? slot->readiness.master_aof
 	                         : !redis_server_volatile(d->redis, instance);
-	/* The samples show a new append-only file within half a second, and a survey later. */
-	m->persists = (!subject->remote && slot->timeline.disk.aof) ||
-	              roster_master_durability(&master_of(instance)->roster) != DURABILITY_NOTHING;
+	m->persists = master_disk_may_persist(instance, !subject->remote);
 	m->starting = m->may_return && now - min_ms(t->down, t->suspect) < PLAN_PATIENCE_MS;
 	if (slot->restart.stale && !subject->remote)
 		m->restart = &slot->restart.data;

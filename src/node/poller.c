@@ -3,6 +3,7 @@
 #include "poller.h"
 
 #include "cluster/master.h"
+#include "cluster/master_disk.h"
 #include "protect/restart_check.h"
 #include "timeline_share.h"
 
@@ -53,6 +54,8 @@ poller_check(int instance, svip_ms now)
 	if (now - m->polled < interval_ms(instance))
 		return;
 	loss_watch_asked(instance, now);
+	if (m->is_source)
+		master_disk_poll(instance, now);
 	if (sample_request(instance, now, on_info) == 0)
 		m->polled = now;
 }

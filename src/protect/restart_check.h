@@ -31,7 +31,6 @@ struct restart_check {
 	svip_ms since;    /* when Redis first answered ROLE, or was found to be stale */
 	svip_ms hopeful;  /* when a replica was last loading, or a failover seemed possible */
 	bool tilted;      /* in RESTART_STALE: a TILT has delayed the failover */
-	enum durability without_aof; /* what Redis keeps, apart from an append-only file */
 	uint64_t replica_keys; /* in RESTART_STALE: number of keys on the replica with more data */
 };
 

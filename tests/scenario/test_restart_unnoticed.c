@@ -179,21 +179,32 @@ SWEEP_BY(a_master_that_has_begun_to_persist_is_waited_for, 0, 1, 1)
 }
 
 /* `at` shifts the change against the period of the readiness check. */
-SWEEP_BY(a_new_append_only_file_is_noticed_within_a_second, 0, 2000, 1000)
+static void
+restart_a_second_after_change(int at, enum disk disk)
 {
 	start(.before = persist_nothing);
 	run(at);
-	persist(A, AOF);
+	persist(A, disk);
 	run(1000);
 	lock_out(B, true);
 	lock_out(C, true);
 	run(200);
 	stop_redis(A);
 	run(2000);
-	start_redis(A, AOF, 0);
+	start_redis(A, disk, 0);
 	run(5000);
 	never(FAILOVER);
 	CHECK(holder() == A && lost_writes() == 0);
+}
+
+SWEEP_BY(a_new_append_only_file_is_noticed_within_a_second, 0, 2000, 1000)
+{
+	restart_a_second_after_change(at, AOF);
+}
+
+SWEEP_BY(new_save_points_are_noticed_within_a_second, 0, 6000, 3000)
+{
+	restart_a_second_after_change(at, SNAPSHOT);
 }
 
 /* The replicas lack a moment, but the master would come back with less. */
@@ -201,12 +212,23 @@ SWEEP_BY(a_master_that_has_ceased_to_persist_is_not_waited_for, 0, 1, 1)
 {
 	start(.before = at == 0 ? NULL : aof_on_a);
 	persist_nothing();
-	run(10000);
+	run(1000);
 	lock_out(B, true);
 	lock_out(C, true);
 	run(700);
 	crash_redis(A);
 	expect(1000, FAILOVER);
+}
+
+/* Every denied command is an entry in Redis' ACL LOG. A survey may ask once more. */
+STORY(save_points_that_are_denied_are_not_polled)
+{
+	start(.before = persist_nothing);
+	refuse(A, REDIS_PORT, BY_SVIPD, "CONFIG GET", NOPERM);
+	run(1000);
+	mark();
+	run(10000);
+	CHECK(count("svipd.A > redis.A: CONFIG GET save") <= 1);
 }
 
 /* ---- a loss that svipd cannot prevent ---- */
