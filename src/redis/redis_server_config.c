@@ -117,6 +117,8 @@ on_setting(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 	char value[SETTING_MAX];
 	int length = config_reply_text(reply, value, sizeof(value));
 
+	if (config_result(reply) == CONFIG_NO_ANSWER)
+		return;
 	((redis_server_setting *)(uintptr_t)tag)(
 	    l->instance, length >= 0 && length < SETTING_MAX ? value : NULL);
 }

@@ -207,6 +207,23 @@ SWEEP_BY(new_save_points_are_noticed_within_a_second, 0, 6000, 3000)
 	restart_a_second_after_change(at, SNAPSHOT);
 }
 
+/* Like one that saves before it exits, this master leaves a query for the setting unanswered. */
+STORY(new_save_points_are_remembered_through_a_hang)
+{
+	start(.before = persist_nothing);
+	persist(A, SNAPSHOT);
+	run(1000);
+	lock_out(B, true);
+	lock_out(C, true);
+	run(700);
+	freeze_redis(A, true);
+	run(600);
+	crash_redis(A);
+	run(2000);
+	never(FAILOVER);
+	CHECK(count("svipd.A *the master gets 5 s to restart") > 0);
+}
+
 /* The replicas lack a moment, but the master would come back with less. */
 SWEEP_BY(a_master_that_has_ceased_to_persist_is_not_waited_for, 0, 1, 1)
 {
