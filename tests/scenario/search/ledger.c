@@ -328,6 +328,19 @@ on_tick(int ticks)
 	ledger->acknowledged = c->acknowledged;
 }
 
+/* Returns true if a master has accepted a write that is gone, and whose client got no reply. */
+static bool
+has_lost_unacknowledged(const struct data *kept)
+{
+	int n = 0;
+
+	for (uint32_t id = 1; id <= world->n_writes; id++)
+		n += world->accepted[id] && !world->acknowledged[id];
+	for (const struct write *w = kept->write; w < kept->write + kept->n; w++)
+		n -= w->id != 0 && world->accepted[w->id] && !world->acknowledged[w->id];
+	return n > 0;
+}
+
 void
 ledger_close(void)
 {
@@ -336,6 +349,7 @@ ledger_close(void)
 
 	if (ledger_client_is_served())
 		o->lost = missing_writes(ledger->next.from);
+	o->lost_unacknowledged = has_lost_unacknowledged(kept);
 	write_off(kept);
 	for (uint32_t id = 1; id <= world->n_writes; id++)
 		o->lost_bypassing +=

@@ -23,7 +23,7 @@ has_lost(const struct outcome *o, int64_t epoch)
 	int64_t last_epoch = 0;
 
 	/* The ledger does not know which failover has lost these. */
-	if (o->lost_bypassing > 0)
+	if (o->lost_bypassing > 0 || o->lost_unacknowledged)
 		return true;
 	for (const struct takeover *t = o->takeover; t < o->takeover + o->n_takeovers; t++) {
 		bool lost = t->lost > 0 || t->emptied;

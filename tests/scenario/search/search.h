@@ -187,8 +187,10 @@ struct outcome {
 	struct takeover takeover[TAKEOVERS_MAX];
 	int lost, outage_ms, requests;
 	int lost_bypassing; /* the part of `lost` that the second client wrote */
-	bool evicted;       /* a master has evicted keys */
-	uint32_t hash;      /* of svipd's commands that change something */
+	/* Not part of `lost`, but svipd cannot see whether a reply has arrived. */
+	bool lost_unacknowledged;
+	bool evicted;  /* a master has evicted keys */
+	uint32_t hash; /* of svipd's commands that change something */
 	/* Parts of the outage: */
 	int blocked_ms;    /* max-data-loss blocked a replica that lacked writes */
 	int stalled_ms;    /* the leader of a requested failover was stalled, or in TILT mode */
