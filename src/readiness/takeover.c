@@ -16,6 +16,8 @@ enum {
 	PROMOTION_MS = 1700,
 	/* Steering waits until Sentinel's last INFO of the target is old enough to be refreshed. */
 	STEERING_MS = 1000,
+	/* The time for the last probe of a silent host to time out. */
+	PROBE_MS = 1000,
 	/* The delay between two attempts. */
 	RETRY_MS = 1000,
 	/*
@@ -62,13 +64,35 @@ plan_if_dead(const struct survey *f, const struct survey_sentinel *s, struct pla
 	return &facts;
 }
 
-/*
- * Returns true if svipd would have to steer, but would first wait for a crashed master because its
- * successor is worse.
- */
+/* Returns true if svipd would first wait for a crashed master, because its successor is worse. */
 static bool
-waits_before_steering(const struct survey *f)
+waits_before_steering(const struct survey *f, const struct plan_facts *facts, const struct plan *p)
 {
+	const struct replica *worse = plan_find_worse(facts, p);
+
+	return worse != NULL && facts_pair(f, worse).master.durability != DURABILITY_NOTHING;
+}
+
+static bool
+has_worse_replica(const struct plan_facts *facts)
+{
+	for (int i = 0; i < facts->n; i++) {
+		if (facts->replica[i].differs >= DIFFERENCE_WORSE)
+			return true;
+	}
+	return false;
+}
+
+/* Returns true if svipd would have to steer, but Sentinel may fail over before that is done. */
+static bool
+may_steer_too_late(const struct survey *f)
+{
+	bool is_tight_after_wait = is_majority_sooner(f, PLAN_PATIENCE_MS + RETRY_MS + STEERING_MS);
+	bool is_tight_for_dead_host =
+	    is_majority_sooner(f, f->set->auto_failover_after_ms + PROBE_MS + STEERING_MS);
+
+	if (!is_tight_after_wait && !is_tight_for_dead_host)
+		return false;
 	for (const struct survey_sentinel *s = f->sentinel; s < f->sentinel + f->n_sentinels; s++) {
 		const struct plan_facts *facts;
 		const struct replica *worse;
@@ -77,10 +101,16 @@ waits_before_steering(const struct survey *f)
 		if (!s->confirms || !s->answered)
 			continue;
 		facts = plan_if_dead(f, s, &plan);
-		worse = plan.verdict == PLAN_STEER ? plan_find_worse(facts, &plan) : NULL;
+		worse = plan_find_worse(facts, &plan);
 		/* A successor with an obstacle is reported as such, with or without steering. */
-		if (worse != NULL && worse->differs < DIFFERENCE_REFUSES_WRITES)
-			return facts_pair(f, worse).master.durability != DURABILITY_NOTHING;
+		if (plan.verdict != PLAN_STEER ||
+		    (worse != NULL && worse->differs >= DIFFERENCE_REFUSES_WRITES))
+			continue;
+		if (is_tight_after_wait && waits_before_steering(f, facts, &plan))
+			return true;
+		/* That is rarely too late, so it matters only if Sentinel could choose badly. */
+		if (is_tight_for_dead_host && has_worse_replica(facts))
+			return true;
 	}
 	return false;
 }
@@ -94,8 +124,7 @@ takeover_predict(struct survey *f, bool permitted)
 	    may_replace_host(set, permitted) && !is_majority_sooner(f, set->auto_failover_after_ms);
 	f->leaves_crash = set->expedite_ms == 0 || is_majority_sooner(f, set->expedite_ms);
 	/* This comes last, because its plans depend on the two fields. */
-	if (is_majority_sooner(f, PLAN_PATIENCE_MS + RETRY_MS + STEERING_MS))
-		f->leaves_crash |= waits_before_steering(f);
+	f->leaves_crash |= may_steer_too_late(f);
 }
 
 /* ---- how soon ---- */

@@ -431,7 +431,7 @@ STORY(steering_does_not_cut_short_the_wait_for_a_better_master)
 
 STORY(steering_is_promised_despite_a_short_timeout_if_the_master_persists_nothing)
 {
-	start(.down_after_ms = 5000, .keys = 10000, .before = persist_nothing);
+	start(.down_after_ms = 6000, .keys = 10000, .before = persist_nothing);
 	make_both_replicas_worse();
 	SAYS(svipctl_status(A), "failover: degraded");
 	crash_redis(A);

@@ -303,6 +303,27 @@ SWEEP_BY(a_healthy_replica_with_the_same_data_is_preferred, 0, REASONS *MOVES - 
 	never("redis.C becomes a master");
 }
 
+/* After a power loss, Sentinel's own failover is then due before svipd has finished steering. */
+SWEEP_BY(with_a_short_timeout_status_does_not_count_on_steering_past_an_obstacle, 5000, 6000, 1000)
+{
+	start(.keys = KEYS, .down_after_ms = at);
+	tell_redis(C, "CONFIG SET replica-priority 50");
+	lower_maxmemory(C);
+	run(NOTICE_MS);
+	SAYS(
+	    svipctl_status(A), at == 5000 ? "failover: NOT READY*10.0.0.13" : "failover: degraded");
+}
+
+STORY(a_short_timeout_raises_no_alarm_during_maintenance)
+{
+	start(.down_after_ms = 5000);
+	tell_redis(C, "CONFIG SET replica-priority 50");
+	begin_maintenance(C);
+	run(NOTICE_MS);
+	SAYS(svipctl_status(A), "!NOT READY");
+	SAYS(svipctl_wait_ready(A, 6000), READY);
+}
+
 SWEEP_BY(all_agree_that_no_replica_can_take_over, 0, REASONS - 1, 1)
 {
 	const struct reason *r = &reasons[at];
