@@ -54,10 +54,33 @@ keys_expire(const struct schedule *s, int from, int to)
 	return s->cache_ttl_ms > 0 && s->cache_ttl_ms >= from && s->cache_ttl_ms <= to;
 }
 
-static void
-report(enum event_kind kind, int h, int at, int limit_ms)
+/*
+ * Returns true if two Sentinels have begun their own failovers at once, and each has voted for
+ * itself. The manual exempts that from the stated time.
+ */
+static bool
+is_vote_split(void)
 {
-	verdict_broken(TRUTH, NO_EXCEPTION, "at %d ms svipd.%c says \"ready\", but %s", at, 'A' + h,
+	int candidates = 0;
+
+	EACH_HOST(h)
+	{
+		const struct fake_sentinel *s = &world->sentinel[h];
+
+		if (s->running && s->forced && s->state != NO_FAILOVER)
+			return false;
+		if (s->running && s->state > WAIT_START)
+			return false;
+		candidates += s->running && s->state == WAIT_START && s->leader == h;
+	}
+	return candidates >= 2;
+}
+
+static void
+report(enum event_kind kind, int h, int at, int limit_ms, bool split)
+{
+	verdict_broken(TRUTH, split && kind != HANDOVER ? SENTINEL_CHANCE : NO_EXCEPTION,
+	    "at %d ms svipd.%c says \"ready\", but %s", at, 'A' + h,
 	    kind == HANDOVER ? "a handover fails"
 	                     : text("a %s is not over within %d ms",
 	                           kind == POWER_LOSS ? "power loss" : "crash", limit_ms));
@@ -67,7 +90,7 @@ report(enum event_kind kind, int h, int at, int limit_ms)
 
 static struct promise {
 	int host, limit_ms;
-	bool broken;
+	bool broken, split;
 } * promises; /* by event; shared, because any process may reach a deadline */
 
 void
@@ -80,6 +103,7 @@ static void
 on_deadline(int event)
 {
 	promises[event].broken = !ledger_client_is_served();
+	promises[event].split = is_vote_split();
 }
 
 void
@@ -132,7 +156,7 @@ rule_ready_events(const struct schedule *s, const struct outcome *o)
 		                                           : p->broken && own->ends > deadline;
 
 		if (p->limit_ms > 0 && broken && is_undisturbed(s, o, own, deadline))
-			report(s->event[i].kind, p->host, own->began, p->limit_ms);
+			report(s->event[i].kind, p->host, own->began, p->limit_ms, p->split);
 	}
 }
 
@@ -196,7 +220,7 @@ rule_ready_again(const struct schedule *s)
 	else
 		begun = story_contains(svipctl_handover(m, ""), SUCCESS);
 	if (!begun || !is_replaced(m, limit_ms))
-		report(kind, m, at, limit_ms);
+		report(kind, m, at, limit_ms, is_vote_split());
 	else if (world->redis[master()].evicted > 0)
 		verdict_broken(TRUTH, NO_EXCEPTION,
 		    "at %d ms svipd.%c says \"ready\", but its successor evicts keys", at, 'A' + m);
