@@ -26,7 +26,7 @@ def test_every_command_of_the_runbook_is_typed_here():
 def test_svipd_is_dead_on_the_masters_host(make_cluster, product):
     c, h1, h2, h3 = begin(make_cluster, product, auto_failover="off")
     h2.type("svipctl members", r"11 10.77.0.50 master - up \S+ -( \S+ - replica 0 s up \S+ yes){2}")
-    h2.type("svipctl health", "^OK")
+    h2.type("svipctl health", "^SVIPD OK")
     h1.sh("systemctl stop svipd")
     h2.reports("the master still runs there")
     h1.type("systemctl status svipd", "inactive", status=3)
