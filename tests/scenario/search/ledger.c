@@ -328,16 +328,22 @@ on_tick(int ticks)
 	ledger->acknowledged = c->acknowledged;
 }
 
-/* Returns true if a master has accepted a write that is gone, and whose client got no reply. */
 static bool
-has_lost_unacknowledged(const struct data *kept)
+is_unacknowledged(uint32_t id, int h)
+{
+	return world->accepted_by[id] & BIT(h) && !world->acknowledged[id];
+}
+
+/* Returns true if this host has accepted a write that is gone, and whose client got no reply. */
+static bool
+has_lost_unacknowledged(int h, const struct data *kept)
 {
 	int n = 0;
 
 	for (uint32_t id = 1; id <= world->n_writes; id++)
-		n += world->accepted[id] && !world->acknowledged[id];
+		n += is_unacknowledged(id, h);
 	for (const struct write *w = kept->write; w < kept->write + kept->n; w++)
-		n -= w->id != 0 && world->accepted[w->id] && !world->acknowledged[w->id];
+		n -= w->id != 0 && is_unacknowledged(w->id, h);
 	return n > 0;
 }
 
@@ -349,7 +355,8 @@ ledger_close(void)
 
 	if (ledger_client_is_served())
 		o->lost = missing_writes(ledger->next.from);
-	o->lost_unacknowledged = has_lost_unacknowledged(kept);
+	for (struct takeover *t = o->takeover; t < o->takeover + o->n_takeovers; t++)
+		t->lost_unacknowledged = has_lost_unacknowledged(t->from, kept);
 	write_off(kept);
 	for (uint32_t id = 1; id <= world->n_writes; id++)
 		o->lost_bypassing +=

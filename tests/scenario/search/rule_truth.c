@@ -23,10 +23,10 @@ has_lost(const struct outcome *o, int64_t epoch)
 	int64_t last_epoch = 0;
 
 	/* The ledger does not know which failover has lost these. */
-	if (o->lost_bypassing > 0 || o->lost_unacknowledged)
+	if (o->lost_bypassing > 0)
 		return true;
 	for (const struct takeover *t = o->takeover; t < o->takeover + o->n_takeovers; t++) {
-		bool lost = t->lost > 0 || t->emptied;
+		bool lost = t->lost > 0 || t->emptied || t->lost_unacknowledged;
 
 		if (t->epoch < epoch) {
 			lost_earlier = lost;

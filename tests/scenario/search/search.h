@@ -178,6 +178,8 @@ struct takeover {
 	uint32_t keys, keys_before; /* of the new server, and of the previous one */
 	bool source_named;          /* a majority of the Sentinels had named the previous server */
 	bool source_lost_data;      /* a master had restarted without some writes */
+	/* A write of `from`. It is not in `lost`, but svipd cannot see whether a reply arrives. */
+	bool lost_unacknowledged;
 };
 
 struct outcome {
@@ -187,10 +189,8 @@ struct outcome {
 	struct takeover takeover[TAKEOVERS_MAX];
 	int lost, outage_ms, requests;
 	int lost_bypassing; /* the part of `lost` that the second client wrote */
-	/* Not part of `lost`, but svipd cannot see whether a reply has arrived. */
-	bool lost_unacknowledged;
-	bool evicted;  /* a master has evicted keys */
-	uint32_t hash; /* of svipd's commands that change something */
+	bool evicted;       /* a master has evicted keys */
+	uint32_t hash;      /* of svipd's commands that change something */
 	/* Parts of the outage: */
 	int blocked_ms;    /* max-data-loss blocked a replica that lacked writes */
 	int stalled_ms;    /* the leader of a requested failover was stalled, or in TILT mode */
