@@ -20,7 +20,7 @@
 #include "runtime/context.h"
 #include "runtime/ipc_server.h"
 
-enum { TICK_EVERY_MS = 500, TICKS_TO_JOURNAL = 10, STORE_MS = 2 };
+enum { TICK_EVERY_MS = 500, TICKS_TO_JOURNAL = 10, TICKS_TO_OBSERVE = 7, STORE_MS = 2 };
 
 static struct snapshot *snapshot;
 static struct settings started;
@@ -33,6 +33,7 @@ static ev_timer tick, storing;
 static ev_io asked;
 static ipc_server_stored *store_done;
 static enum store store_what;
+static void (*observer)(const char *, const char *);
 
 /* ---- requests ---- */
 
@@ -86,6 +87,21 @@ on_asked(struct ev_loop *loop, ev_io *w, int revents)
 	world->story_due_us = world->now_us;
 }
 
+void
+control_observe(void (*each)(const char *, const char *))
+{
+	observer = each;
+}
+
+static void
+show_observer(const char *command)
+{
+	char *text = answer(&(struct ctl_server_caller){ .uid = getuid(), .fd = -1 }, command);
+
+	observer(command, text);
+	free(text);
+}
+
 static void
 on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 {
@@ -103,6 +119,12 @@ on_tick(struct ev_loop *loop, ev_timer *w, int revents)
 	move_store_share();
 	if (++ticks % TICKS_TO_JOURNAL == 0)
 		cause_log_tell(ipc_client_report(NULL));
+	/* The hosts take turns, so that a short state is more likely to be seen. */
+	if (observer != NULL && (ticks + 2 * this_host) % TICKS_TO_OBSERVE == 0) {
+		show_observer("status");
+		show_observer("members");
+		show_observer("why");
+	}
 }
 
 void

@@ -36,6 +36,8 @@ bool kernel_has_news(void);
 /* The IPC socket: carries out a request, and fetches its reply. */
 void control_request(const void *);
 size_t control_reply(void *);
+/* Has each svipd that starts later pass its reports to a function every few seconds. */
+void control_observe(void (*)(const char *command, const char *answer));
 
 /* Passes on the histories that other nodes have sent. */
 void channel_receive(void);

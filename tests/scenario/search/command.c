@@ -62,6 +62,8 @@ try_seed(const char *program, int seed)
 	}
 	if (options.verbose > 0)
 		describe_schedule(stdout, &schedule);
+	if (options.list)
+		reports_open(options.verbose > 0);
 	verdict_begin(&schedule);
 	if (!story_passes(&(struct story){ .play = play_drawn }, seed))
 		verdict_broken(
@@ -101,12 +103,12 @@ usage(void)
 	    "  -d MS     give every seed this down-after-milliseconds\n"
 	    "  -e        also print the runs that have an exception\n"
 	    "  -j JOBS   play so many seeds at a time; the default is one for each processor\n"
-	    "  -l        list each seed's outage in ms, lost writes, hash and findings\n"
+	    "  -l        list each seed's outage in ms, lost writes, hashes and findings\n"
 	    "  -n RUNS   play so many seeds, from SEED on; both are 1 by default\n"
 	    "  -o EVENT  omit the event with this number; may be repeated\n"
 	    "  -q        print no schedules\n"
 	    "  -r RULES  all, or some of never-two,ends-well,most-data,bound,truth,paused,no-harm\n"
-	    "  -v        print the record; twice: with the polls\n"
+	    "  -v        print the record; twice: with the polls; with -l: and the reports\n"
 	    "  -w WORDS  skip the seeds whose printed schedule lacks these words; * matches any\n"
 	    "  -x        stop and fail at the first seed that breaks a rule\n",
 	    stderr);

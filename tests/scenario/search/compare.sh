@@ -1,7 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: BSD-2-Clause
 # Compares two builds in the seeds of the random search that both have played.
-# Exits with 0 if outage, lost writes and commands are the same in all, 1 if not, and 2 after an error.
+# Exits with 0 if outage, lost writes, commands and reports are the same in all, 1 if not, and 2
+# after an error.
 set -u
 
 if [ $# -lt 2 ]; then
@@ -32,7 +33,7 @@ function add(side, line,    field, n, i) {
 	n = split(line, field)
 	outage[side] += field[4] / 1000
 	lost[side] += field[6]
-	for (i = 9; i <= n; i++) {
+	for (i = 11; i <= n; i++) {
 		names[field[i]]
 		found[side, field[i]]++
 	}
@@ -43,15 +44,19 @@ function row(name, before, after) {
 $0 == "NEW" { is_new = 1 }
 /^# (rule|exception) .* not checked$/ { unchecked[$3] }
 $1 != "seed" || NF < 8 { next }
+# A list from 1.1.0 has no hash of the reports.
+$9 != "reports" { $8 = $8 " reports -"; $0 = $0; no_reports = 1 }
 !is_new { old[$2] = $0; next }
 $2 in old {
 	seeds++
 	add("old", old[$2])
 	add("new", $0)
 	split(old[$2], was)
-	if (was[4] != $4 || was[6] != $6 || was[8] "" != $8 "") {
+	reported = !no_reports && was[10] "" != $10 ""
+	if (was[4] != $4 || was[6] != $6 || was[8] "" != $8 "" || reported) {
 		differ++
 		hashes += was[8] "" != $8 ""
+		reports += reported
 		print "- " old[$2] "\n+ " $0
 	}
 }
@@ -60,7 +65,8 @@ END {
 		print "compare.sh: the two sides list no common seed; was the output saved with -l?" >"/dev/stderr"
 		exit 2
 	}
-	printf "%d of %d seeds differ, %d of them in their commands\n", differ, seeds, hashes
+	printf "%d of %d seeds differ, %d of them in their commands%s\n", differ, seeds, hashes,
+	    no_reports ? "; one side lists no reports" : " and " (reports + 0) " in their reports"
 	printf "%-20s %10s %10s %10s\n", "", "old", "new", "change"
 	row("seconds of outage", outage["old"], outage["new"])
 	row("lost writes", lost["old"], lost["new"])

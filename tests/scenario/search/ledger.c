@@ -125,14 +125,6 @@ note_promotion(int target)
 	ledger->outcome.requests += p->requested;
 }
 
-/* FNV-1a. It covers the order of the commands, but not their times. */
-static void
-note_command(const char *line)
-{
-	for (const char *c = line; *c != '\0'; c++)
-		ledger->outcome.hash = (ledger->outcome.hash ^ (uint8_t)*c) * 16777619u;
-}
-
 static void
 note_handover(enum handover_fate fate)
 {
@@ -166,7 +158,7 @@ on_line(const char *line)
 	if (strncmp(line, "svipd.", 6) == 0) {
 		note_force(line[6] - 'A', line);
 		if (line[8] == '>')
-			note_command(line);
+			ledger->outcome.hash = hash_text(ledger->outcome.hash, line);
 		else if (strstr(line, "handover: asked") != NULL)
 			note_handover(REQUESTED);
 		else if (strstr(line, "handover: failed") != NULL)
@@ -370,7 +362,7 @@ ledger_open(const struct schedule *s)
 	ledger = search_shared(sizeof(*ledger));
 	ledger->next = (struct takeover){ .from = A, .all_requested = true };
 	ledger->server_run_id = world->redis[A].run_id;
-	ledger->outcome.hash = 2166136261u;
+	ledger->outcome.hash = HASH_START;
 	world_observe(on_line);
 	world_after(TICK_MS * 1000 / 2, on_tick, 0);
 	return &ledger->outcome;

@@ -12,6 +12,7 @@ scenario_search = \
 	%D%/exceptions.def \
 	%D%/ledger.c \
 	%D%/play.c \
+	%D%/reports.c \
 	%D%/rule_data.c \
 	%D%/rule_ends_well.c \
 	%D%/rule_no_harm.c \

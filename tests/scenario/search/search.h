@@ -11,6 +11,7 @@
  * unlike.c          makes replicas differ from their master
  * play.c            one run, with svipd or with Sentinel alone
  * ledger.c          notes outages, promotions and lost writes as they happen
+ * reports.c         hashes what svipctl would say
  * rule_*.c          the rules
  * verdict.c         the names of rules and exceptions, and the summary
  * command.c         the command line
@@ -204,6 +205,20 @@ int ledger_lacks(int host);
 bool ledger_client_is_served(void);
 /* Counts the lost writes, at the end of a run. */
 void ledger_close(void);
+
+/* Adds a text to an FNV-1a hash. */
+#define HASH_START 2166136261u
+static inline uint32_t
+hash_text(uint32_t hash, const char *s)
+{
+	for (; *s != '\0'; s++)
+		hash = (hash ^ (uint8_t)*s) * 16777619u;
+	return hash;
+}
+
+/* Starts to hash the reports of the next run, and to print them if asked. */
+void reports_open(bool print);
+uint32_t reports_hash(void);
 
 /* Plays all events. Those that stay are still active afterwards; returns whether there are any. */
 bool events_play(const struct schedule *, struct outcome *, bool with_svipd);

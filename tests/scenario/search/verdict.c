@@ -131,8 +131,8 @@ verdict_measure(const struct outcome *o)
 void
 verdict_list(int seed)
 {
-	printf("seed %d outage %d lost %d hash %08x", seed, findings->outage_ms, findings->lost,
-	    findings->hash);
+	printf("seed %d outage %d lost %d hash %08x reports %08x", seed, findings->outage_ms,
+	    findings->lost, findings->hash, reports_hash());
 	for (int r = 0; r < SEARCH_RULES; r++) {
 		if (findings->broken[r][0] != '\0')
 			printf(" %s", rules[r].name);
