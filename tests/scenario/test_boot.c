@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Hosts that boot as real ones do: with a long load, a late network, or svipd after Redis. */
+#include "scenario.h"
+
+#define DISTRUSTED "svipd.? warning: *the local Redis has restarted with less data"
+#define NOAUTH "NOAUTH Authentication required."
+
+/* ---- svipd restarts too, and Sentinel announces host names ---- */
+
+/*
+ * The other Sentinels report the old run id until their next INFO, and the new svipd has never
+ * seen that id. `at` shifts the reboot against that INFO.
+ */
+SWEEP_BY(a_quick_reboot_with_host_names_loses_nothing, 0, 9000, 3000)
+{
+	start(.names = true);
+	run(at);
+	power_off(A);
+	run(500);
+	power_on(A, SNAPSHOT);
+	run(20000);
+	BETWEEN(lost_writes(), 0, 0);
+	CHECK(healthy() && holder() != A);
+	BETWEEN(longest_outage(), 0, 12500);
+}
+
+/* No Sentinel restarts, so none knows the new run id. Odd `at`: Redis returns empty. */
+SWEEP_BY(a_restart_of_redis_and_svipd_with_host_names_loses_nothing, 0, 5, 1)
+{
+	start(.names = true, .down_after_ms = at < 4 ? 30000 : 5000);
+	run(at * 1500);
+	kill_svipd(A);
+	crash_redis(A);
+	run(200);
+	start_redis(A, at % 2 ? EMPTY : SNAPSHOT, 0);
+	start_svipd(A);
+	run(25000);
+	BETWEEN(lost_writes(), 0, 0);
+	CHECK(healthy() && holder() != A);
+}
+
+STORY(a_master_with_all_its_data_stays_after_a_quick_reboot_with_host_names)
+{
+	start(.names = true, .before = aof_on_a);
+	power_off(A);
+	run(500);
+	power_on(A, AOF);
+	run(12000);
+	never(DISTRUSTED);
+	never(FAILOVER);
+	CHECK(healthy() && holder() == A && lost_writes() == 0);
+}
+
+STORY(a_former_master_that_boots_with_host_names_is_demoted_without_a_failover)
+{
+	start(.names = true);
+	power_off(A);
+	run(20000);
+	mark();
+	power_on(A, SNAPSHOT);
+	run(12000);
+	never(FAILOVER);
+	CHECK(healthy() && holder() != A && missing_writes(A) <= 5);
+}
+
+/* ---- svipd restarts too, and Redis or the network is slow to start ---- */
+
+static void
+reset_and_load(int h, int loading_ms)
+{
+	power_off(h);
+	run(500);
+	world->host[h].on = true;
+	start_redis(h, SNAPSHOT, loading_ms);
+	start_sentinel(h);
+}
+
+/* A unit that is ordered after Redis starts svipd only then. */
+SWEEP_BY(a_svipd_that_starts_after_a_long_load_checks_the_master, 4000, 24000, 10000)
+{
+	start();
+	reset_and_load(A, at);
+	run(at + 100);
+	start_svipd(A);
+	run(20000);
+	BETWEEN(lost_writes(), 0, 0);
+	CHECK(healthy() && holder() != A);
+}
+
+SWEEP_BY(the_check_waits_for_a_network_that_comes_up_late, 1200, 7200, 3000)
+{
+	start(.conf = "auto-failover-after = 20s");
+	power_off(A);
+	isolate(A);
+	run(200);
+	power_on(A, SNAPSHOT);
+	run(at);
+	heal();
+	run(20000);
+	BETWEEN(lost_writes(), 0, 0);
+	CHECK(healthy() && holder() != A);
+}
+
+/* Nobody replaces the master for so long. */
+SWEEP_BY(a_master_stays_unchecked_for_as_long_as_the_network_is_down, 13000, 19000, 3000)
+{
+	start(.conf = "auto-failover-after = 25s");
+	power_off(A);
+	isolate(A);
+	run(200);
+	power_on(A, SNAPSHOT);
+	run(at);
+	heal();
+	run(20000);
+	BETWEEN(lost_writes(), 0, 0);
+	CHECK(healthy() && holder() != A);
+}
+
+/* After a power cut, the switch needs a minute more than the hosts. */
+STORY(newer_snapshots_survive_a_switch_that_boots_slowly)
+{
+	start();
+	tell_redis(B, "SAVE");
+	tell_redis(C, "SAVE");
+	for (int h = A; h <= C; h++) {
+		power_off(h);
+		isolate(h);
+	}
+	run(20000);
+	for (int h = A; h <= C; h++)
+		power_on(h, SNAPSHOT);
+	run(60000);
+	heal();
+	run(20000);
+	BETWEEN(lost_writes(), 0, 1);
+	CHECK(healthy() && holder() != A);
+}
+
+/* A replica may answer a moment before the second Sentinel does. */
+SWEEP_BY(a_replica_is_asked_only_when_a_majority_names_the_master, 2000, 4000, 250)
+{
+	start(.conf = "auto-failover-after = 25s");
+	tell_redis(C, "SAVE");
+	SAYS(svipctl_handover(A, "to=10.0.0.12"), SUCCESS);
+	run(12000);
+	SAYS(svipctl_handover(B, "to=10.0.0.13"), SUCCESS);
+	run(12000);
+	power_off(C);
+	isolate(C);
+	run(200);
+	power_on(C, SNAPSHOT);
+	run(at);
+	heal();
+	run(15000);
+	BETWEEN(lost_writes(), 0, 0);
+	CHECK(healthy() && holder() != C);
+}
+
+/* A failover would discard more than it saves. */
+STORY(a_master_that_has_served_direct_clients_meanwhile_is_not_replaced)
+{
+	start();
+	write_directly(A);
+	tell_redis(B, "SAVE");
+	tell_redis(C, "SAVE");
+	for (int h = A; h <= C; h++) {
+		power_off(h);
+		isolate(h);
+	}
+	run(1000);
+	for (int h = A; h <= C; h++)
+		power_on(h, SNAPSHOT);
+	run(25000);
+	mark();
+	heal();
+	run(20000);
+	never(DISTRUSTED);
+	CHECK(healthy() && holder() == A);
+}
+
+STORY(a_cache_keeps_its_replicas_if_no_sentinel_accepts_svipd)
+{
+	start(.cold = true);
+	for (int h = A; h <= C; h++) {
+		refuse(h, SENTINEL_PORT, BY_SVIPD, "", NOAUTH);
+		persist(h, EMPTY);
+		crash_redis(h);
+		start_redis(h, EMPTY, 0);
+		start_svipd(h);
+	}
+	run(20000);
+	CHECK(fake_redis_good_replicas(&world->redis[A]) == 2);
+}
+
+STORY(a_restart_of_svipd_does_not_pause_an_idle_master_without_replicas)
+{
+	start(.workload = IDLES);
+	tell_redis(A, "SAVE");
+	restart_redis(A, 0);
+	run(20000);
+	CHECK(holder() == A);
+	for (int h = B; h <= C; h++) {
+		filter_redis_port(h, PORT_DROPS);
+		lock_out(h, true);
+	}
+	run(1000);
+	mark();
+	leave_svipd(A);
+	run(50);
+	start_svipd(A);
+	run(8000);
+	never(PAUSE);
+	BETWEEN(longest_outage(), 0, 50);
+}
+
+/* The load lasts for more than ten timeouts, and the snapshot is from before the last move. */
+STORY(the_reset_of_a_link_does_not_erase_the_proof_of_a_loss)
+{
+	start(.down_after_ms = 5000);
+	tell_redis(B, "SAVE");
+	SAYS(svipctl_handover(A, "to=10.0.0.12"), SUCCESS);
+	run(12000);
+	reset_and_load(B, 55000);
+	start_svipd(B);
+	run(80000);
+	BETWEEN(lost_writes(), 0, 0);
+	CHECK(healthy() && holder() != B);
+}
