@@ -43,11 +43,7 @@ const char *trigger_evidence(enum trigger_kind); /* a clause for messages */
  * Returns true if the master is still alive with this trigger, so that the failover must be a
  * handover.
  */
-static inline bool
-trigger_master_lives(enum trigger_kind kind)
-{
-	return kind >= TRIGGER_SVIPD_DOWN && kind != TRIGGER_MASTER_DOWN;
-}
+bool trigger_master_lives(enum trigger_kind);
 
 enum trigger_failure {
 	FAILURE_NONE,
