@@ -444,6 +444,37 @@ def loading_replica_rejects_the_only_replicaof(s):
     s.see("master of C", s.info("C")["master_host"])
 
 
+def leave_the_leader_waiting(s):
+    """Sentinel A promotes B, and then waits for C, which has obeyed but cannot log in."""
+    prefer_b(s)
+    lock_out(s, "C")
+    s.see_call("A", "SENTINEL FAILOVER mymaster")
+    s.see_events("A", "+slave-reconf-inprog")
+
+
+@sequence(sentinels=True)
+def leader_at_its_timeout_only_logs_that_it_repoints_a_replica(s):
+    leave_the_leader_waiting(s)
+    s.see_call("C", "REPLICAOF {A} 6379")  # so that another command from the leader would show
+    s.until(lambda: s.replica("A", "C")["master-host"] == s.address("A"), "the leader has a link to C")
+    s.see_call("A", "SENTINEL SET mymaster failover-timeout 7")
+    s.see_events("A", "+switch-master")
+    s.see_call("A", "SENTINEL SET mymaster failover-timeout 180000")
+    s.until(lambda: s.replica("A", "C")["runid"], "the leader has a new link to C")
+    s.see("master of C", s.info("C")["master_host"])
+
+
+@sequence(sentinels=True)
+def waiting_leader_adopts_only_the_epoch_of_a_failover_back(s):
+    leave_the_leader_waiting(s)
+    s.call("A", "REPLICAOF {B} 6379")
+    s.until(lambda: s.replica("B", "A").get("master-link-status") == "ok" and s.replica("B", "A")["flags"] == "slave", "B could choose A")
+    s.see_call("B", "SENTINEL FAILOVER mymaster")
+    s.until(lambda: s.master("A")["config-epoch"] == "2", "the first leader has heard of it")
+    for host in "AB":
+        s.see_call(host, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster")
+
+
 @sequence(sentinels=True)
 def leader_with_a_stalled_disk_promotes_after_its_tilt(s):
     prefer_b(s)
