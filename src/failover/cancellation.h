@@ -9,7 +9,7 @@
 
 /* Tells the leader to abort the requested failover. Returns true if the command was sent. */
 bool cancellation_send(int instance, int sentinel);
-/* Ends a leader's wait for a replica, once that has lasted for a few seconds. */
+/* Ends a leader's wait for a replica, after a few seconds or when a handover needs that. */
 void cancellation_end_wait(int instance, int sentinel, svip_ms now);
 /*
  * Reads the Sentinel's failover-timeout from its latest reply, and restores it when that is due.

@@ -82,6 +82,27 @@ on_repeat_requests(struct ev_loop *loop, ev_timer *w, int revents)
 	}
 }
 
+/*
+ * Returns true if there is no majority without a Sentinel that still leads the previous failover.
+ * It would miss a failover back to the old master, and no node would then get the VIP.
+ */
+static bool
+needs_last_leader(int instance, svip_ms now)
+{
+	const struct context *d = context_get();
+	int leaders = 0, others = 0;
+
+	for (int k = 0; k < d->set->n_sentinels; k++) {
+		if (!failover_facts_names_me(instance, k, d->core.inst[instance].hold_epoch, now))
+			continue;
+		if (d->slot[instance].ping[k].reconfiguring)
+			leaders++;
+		else
+			others++;
+	}
+	return leaders > 0 && others < core_majority(&d->core);
+}
+
 void
 expedite_failover_refused(int instance, bool refused)
 {
@@ -101,6 +122,8 @@ expedite_failover_refused(int instance, bool refused)
 	requested = h != NULL && !handover_ended(h) && handover_requested(h);
 	if (!redis_gone || !context_holds(instance) ||
 	    tracker_has_leader(&d->slot[instance].tracker, now) || requested)
+		return;
+	if (needs_last_leader(instance, now))
 		return;
 	if (!expedite_begin(&master_of(instance)->expedite, d->core.inst[instance].hold_epoch, now))
 		return;

@@ -186,6 +186,8 @@ struct request_timeout {
 	svip_ms free;      /* since when no cancellation needs it lowered; 0 while one does */
 	svip_ms restored;  /* when this node last tried to restore it */
 	svip_ms wait_end;  /* when to end that Sentinel's wait for a replica; 0: it does not wait */
+	/* The earliest next attempt at that, even for a handover. */
+	svip_ms wait_retry;
 };
 
 /*
