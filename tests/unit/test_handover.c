@@ -456,6 +456,7 @@ every_sentinel_is_asked_for_a_replica_that_can_be_chosen(void **state)
 		for (int k = 0; k < 2; k++) {
 			list[k].priority = cases[i].priority;
 			list[k].down = cases[i].down;
+			list[k].pong_ms = cases[i].down ? 30000 : 0;
 			list[k].linked = cases[i].linked;
 		}
 		next();
