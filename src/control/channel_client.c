@@ -49,7 +49,7 @@ static bool
 reach(struct channel_io *t, const struct settings *set, int node, struct answer *a)
 {
 	int rc = tcp_connect(
-	    &set->node[set->self], &set->node[node], set->port, CHANNEL_IO_SLOW_MS, &t->fd);
+	    &set->node[set->self], 0, &set->node[node], set->port, CHANNEL_IO_SLOW_MS, &t->fd);
 
 	if (rc == 0)
 		rc = channel_io_wait(t, POLLOUT) ? tcp_connected(t->fd) : -t->error;

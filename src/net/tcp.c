@@ -21,7 +21,7 @@ set_option(int fd, int level, int name, int value)
 }
 
 int
-tcp_connect(const struct svip_addr *from, const struct svip_addr *addr, uint16_t port,
+tcp_connect(const struct svip_addr *from, int vrf, const struct svip_addr *addr, uint16_t port,
     svip_ms user_timeout_ms, int *fd)
 {
 	struct sockaddr_storage here, there;
@@ -41,6 +41,8 @@ tcp_connect(const struct svip_addr *from, const struct svip_addr *addr, uint16_t
 	set_option(*fd, IPPROTO_TCP, TCP_KEEPIDLE, KEEPALIVE_IDLE_S);
 	set_option(*fd, IPPROTO_TCP, TCP_KEEPINTVL, KEEPALIVE_INTERVAL_S);
 	set_option(*fd, IPPROTO_TCP, TCP_KEEPCNT, KEEPALIVE_COUNT);
+	if (vrf != 0 && setsockopt(*fd, SOL_SOCKET, SO_BINDTOIFINDEX, &vrf, sizeof(vrf)) == -1)
+		return -errno;
 	if (from != NULL && bind(*fd, (struct sockaddr *)&here, svip_addr_to(from, 0, &here)) == -1)
 		return -errno;
 	if (connect(*fd, (struct sockaddr *)&there, len) == -1 && errno != EINPROGRESS)

@@ -11,9 +11,10 @@
 /*
  * Starts a non-blocking connection from the local address `from` (same family; NULL for any). Sets
  * *fd to its descriptor even on failure, or to -1 if there is none. Call tcp_connected() when it
- * becomes writable. user_timeout_ms is for TCP_USER_TIMEOUT. Returns 0 or -errno.
+ * becomes writable. user_timeout_ms is for TCP_USER_TIMEOUT. vrf is the interface index of the VRF
+ * to connect in, or 0. Returns 0 or -errno.
  */
-int tcp_connect(const struct svip_addr *from, const struct svip_addr *, uint16_t port,
+int tcp_connect(const struct svip_addr *from, int vrf, const struct svip_addr *, uint16_t port,
     svip_ms user_timeout_ms, int *fd);
 
 /*

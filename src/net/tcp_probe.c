@@ -43,7 +43,7 @@ void
 tcp_probe_start(struct tcp_probe *p, struct ev_loop *loop, const struct svip_addr *addr,
     uint16_t port, svip_ms limit_ms)
 {
-	int fd, rc = tcp_connect(NULL, addr, port, 0, &fd);
+	int fd, rc = tcp_connect(NULL, p->vrf, addr, port, 0, &fd);
 
 	p->error = tcp_failed_locally(rc) ? TCP_PROBE_UNSENT : -rc;
 	p->loop = loop;

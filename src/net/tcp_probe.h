@@ -21,6 +21,7 @@ struct tcp_probe {
 	/* Called from the event loop with 0, TCP_PROBE_UNSENT, or an errno such as ETIMEDOUT. */
 	void (*done)(struct tcp_probe *, int error);
 	void *ctx;
+	int vrf; /* for tcp_connect(); the caller sets it */
 };
 
 /* Starts a probe, which must be idle and have `done` set. */

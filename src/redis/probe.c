@@ -50,6 +50,7 @@ probe_open(struct probe *p, struct ev_loop *loop, const struct probe_owner *owne
 	p->conn = rconn_open(loop,
 	    &(struct rconn_conf){ .addr = *addr,
 	        .port = port,
+	        .vrf = p->vrf,
 	        .host = p->name,
 	        .auth = auth,
 	        .connect_ms = owner->limit_ms,

@@ -27,6 +27,7 @@ struct probe {
 	 * The name that the server's certificate must have; NULL: its address. The caller sets it.
 	 */
 	const char *name;
+	int vrf;            /* for tcp_connect(); the caller sets it */
 	struct rconn *conn; /* NULL: closed */
 	struct svip_addr addr;
 	uint16_t port;

@@ -726,7 +726,7 @@ rconn_open(
 		return NULL;
 	}
 	c->reader.discard = replication_reply_is_dead;
-	rc = tcp_connect(NULL, &conf->addr, conf->port, 2 * c->command_ms, &c->fd);
+	rc = tcp_connect(NULL, conf->vrf, &conf->addr, conf->port, 2 * c->command_ms, &c->fd);
 	if (rc == 0 && conf->auth != NULL && conf->auth->tls != NULL) {
 		c->tls = tls_open(conf->auth->tls, c->fd,
 		    conf->host != NULL ? conf->host : svip_addr_shown(&conf->addr));

@@ -85,6 +85,7 @@ struct rconn_conf {
 	const struct set_auth *auth;
 	svip_ms connect_ms; /* timeout for connecting, including the TLS handshake */
 	svip_ms command_ms; /* timeout for each command's reply, including AUTH's */
+	int vrf;            /* for tcp_connect() */
 };
 
 /*

@@ -137,7 +137,7 @@ server_word(bool vip, int port)
 }
 
 int
-tcp_connect(const struct svip_addr *from, const struct svip_addr *addr, uint16_t port,
+tcp_connect(const struct svip_addr *from, int vrf, const struct svip_addr *addr, uint16_t port,
     svip_ms user_timeout_ms, int *fd)
 {
 	const char *text = svip_addr_shown(addr);

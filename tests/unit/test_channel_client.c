@@ -165,7 +165,7 @@ fill(const struct node *n)
 	int fd;
 
 	assert_int_equal(
-	    tcp_connect(NULL, &n->set->node[n->index], n->set->port, PATIENCE_MS, &fd), 0);
+	    tcp_connect(NULL, 0, &n->set->node[n->index], n->set->port, PATIENCE_MS, &fd), 0);
 	return fd;
 }
 

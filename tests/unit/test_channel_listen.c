@@ -87,7 +87,7 @@ comes_in(const struct svip_addr *from)
 	int fd;
 	ssize_t n;
 
-	assert_int_equal(tcp_connect(from, &set.node[0], set.port, 1000L * PATIENCE_S, &fd), 0);
+	assert_int_equal(tcp_connect(from, 0, &set.node[0], set.port, 1000L * PATIENCE_S, &fd), 0);
 	while (c->admitted + c->strangers + c->crowded == before) {
 		fake_clock_wait(1); /* the listener pauses between connections */
 		ev_run(loop, EVRUN_NOWAIT);
