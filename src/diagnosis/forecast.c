@@ -117,6 +117,17 @@ promotion_fails(const struct cause *c, const struct master_view *o)
 	return tracker_in_sentinel(o) && tracker_is_overdue(o) && f->state != REQUEST_OPEN;
 }
 
+/* Returns true if svipd will replace a hung master that the Sentinels have not replaced. */
+static bool
+will_step_in(const struct cause *c, const struct master_view *o)
+{
+	const struct trigger *t = &c->slot->trigger;
+
+	return t->expected == TRIGGER_MASTER_DOWN && o->left_ms <= -ELECTION_MS &&
+	       !tracker_in_sentinel(o) && !forecast_replicas_lack(c) &&
+	       c->report->now - t->expected_at < REQUEST_LATE_MS;
+}
+
 const char *
 forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 {
@@ -140,6 +151,13 @@ forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 		return "no failover is possible: Sentinel has no replica to promote";
 	if (promotion_fails(c, &o))
 		return "the failover is overdue: the replica does not carry out Sentinel's SLAVEOF";
+	if (will_step_in(c, &o)) {
+		*blocked = false;
+		left = max_ms(c->slot->trigger.expected_at - r->now, 1000);
+		return text_of(
+		    "a failover is due, but has not begun; svipd requests it in about %lld s",
+		    (long long)left / 1000);
+	}
 	if (tracker_is_overdue(&o))
 		return text_of("Sentinel's failover is %s overdue", text_age(-o.left_ms));
 	*blocked = false;

@@ -96,9 +96,7 @@ struct trigger_facts {
 	svip_ms after_ms, expedite_ms; /* the settings auto-failover-after and expedite-failover */
 	bool paused;
 	bool may_be_paused; /* svipd has just started, and no peer has said so yet */
-	/* max-data-loss is set, so Sentinel may have given up for lack of a replica to promote. */
-	bool has_max_loss;
-	bool busy; /* a failover or a handover of this master is under way */
+	bool busy;          /* a failover or a handover of this master is under way */
 
 	/* On the master's node: */
 	bool redis_down; /* the local Redis refuses connections, or is loading its data */

@@ -21,7 +21,6 @@
 #include "os/clock.h"
 #include "os/log.h"
 #include "poller.h"
-#include "priority/max_loss_watch.h"
 #include "protect/protect_watch.h"
 #include "protect/restart_check.h"
 #include "redis/redis_server.h"
@@ -208,8 +207,6 @@ gather(int instance, const struct master_view *m, struct trigger_facts *f)
 		.expedite_ms = d->set->expedite_ms,
 		.paused = !permit_allows(PERMIT_AUTOMATIC),
 		.may_be_paused = m->majority && !permit_pause_known(),
-		.has_max_loss =
-		    d->slot[instance].conf->max_loss_ms != 0 || max_loss_watch_released(instance),
 		.busy = failover_busy(m, slot->trigger.epoch),
 		.redis_down = d->slot[instance].redis_refused || d->slot[instance].redis_loading,
 		.redis_withheld = slot->restart.withheld || restart_check_running(instance),

@@ -373,3 +373,49 @@ SWEEP(a_cut_that_heals_while_the_replicas_are_paused_stalls_none, 0, 400)
 	CHECK(healthy() && missing_writes(B) - lost_writes() < 5 &&
 	      missing_writes(C) - lost_writes() < 5);
 }
+
+/* ---- a master that hangs while the Sentinels cannot vote ---- */
+
+static void
+start_without_votes(void)
+{
+	start();
+	for (int h = A; h <= C; h++)
+		refuse(h, SENTINEL_PORT, BY_SENTINEL, "SENTINEL IS-MASTER-DOWN-BY-ADDR", NOPERM);
+}
+
+STORY(a_hung_master_is_replaced_if_the_sentinels_cannot_vote)
+{
+	start_without_votes();
+	freeze_redis(A, true);
+	run(36000);
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl_status(h), "has not begun; svipd requests it in about [5-9] s");
+	for (; count(FAILOVER) == 0 && elapsed() < 50000; run(500))
+		SAYS(svipctl_status(A), "!overdue");
+	BETWEEN(expect(0, "trigger=master-down"), 42000, 46000);
+	expect(4000, "host.[BC] takes the VIP");
+	freeze_redis(A, false);
+	run(3000);
+	CHECK(count(FAILOVER) == 1 && lost_writes() == 0 && healthy());
+}
+
+STORY(a_pause_keeps_a_hung_master_that_the_sentinels_cannot_replace)
+{
+	start_without_votes();
+	SAYS(svipctl(B, "auto-failover pause"), SUCCESS);
+	freeze_redis(A, true);
+	run(36000);
+	SAYS(svipctl_status(B), "!svipd requests");
+	run(24000);
+	never(FAILOVER);
+}
+
+SWEEP_BY(a_slow_command_is_left_alone_until_sentinel_is_overdue, 28000, 40000, 12000)
+{
+	start_without_votes();
+	busy_redis(A, at);
+	run(at + 8000);
+	never(FAILOVER);
+	CHECK(healthy() && holder() == A);
+}

@@ -476,17 +476,17 @@ a_crash_before_the_first_look_is_not_taken_for_a_boot(void **state)
 }
 
 static void
-with_max_data_loss_a_hung_master_is_replaced_once_sentinel_is_overdue(void **state)
+a_hung_master_is_replaced_once_sentinel_is_overdue(void **state)
 {
-	for (int bounded = 0; bounded < 2; bounded++) {
+	for (int paused = 0; paused < 2; paused++) {
 		start(1);
-		f.has_max_loss = bounded;
+		f.paused = paused;
 		vip = REACH_SILENT;
 		f.vip_seen = true; /* or else a handover would be tried, in vain */
 		unanswered = 7;
 		in->peer[0].holding = false;
 		assert_int_equal(asks(30000 + TRACKER_OVERDUE_MS - 1000), NEVER);
-		assert_int_equal(asks(10000) != NEVER, bounded);
+		assert_int_equal(asks(10000) == NEVER, paused);
 	}
 	assert_true(t.kind == TRIGGER_MASTER_DOWN && !trigger_master_lives(t.kind));
 }
@@ -534,8 +534,7 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(
-		    with_max_data_loss_a_hung_master_is_replaced_once_sentinel_is_overdue),
+		cmocka_unit_test(a_hung_master_is_replaced_once_sentinel_is_overdue),
 		cmocka_unit_test(a_sentinel_that_starts_during_the_outage_shows_no_sign_of_life),
 		cmocka_unit_test(a_sentinel_that_restarts_does_not_take_a_sign_of_life_back),
 		cmocka_unit_test(a_crash_before_the_first_look_is_not_taken_for_a_boot),
