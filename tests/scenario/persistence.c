@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* How a fake Redis starts, saves and shuts down, and what its disk keeps meanwhile. The append-only
- * file has every write, as with appendfsync always, unless Redis has stopped writing it. */
+ * file has every write, unless Redis has stopped writing it, or a power loss drops its end. */
 #include <string.h>
 
 #include "world.h"
@@ -98,6 +98,19 @@ fake_persistence_rewrite_aof(struct redis *r)
 		end_rewrite(r);
 	}
 	r->aof_stopped = false;
+}
+
+void
+fake_persistence_drop_unsynced(int h, int ms)
+{
+	struct redis *r = &world->redis[h];
+
+	while (r->aof && r->data.n > 1 && fake_redis_last(r)->at_ms > world_ms() - ms) {
+		uint32_t changes = fake_redis_last(r)->changes;
+
+		r->aof_changes -= changes < r->aof_changes ? changes : r->aof_changes;
+		r->data.n--;
+	}
 }
 
 /* ---- starting ---- */
