@@ -278,6 +278,7 @@ find_best_rank(const struct plan_facts *f, const struct replica *r)
 	return precedes(listed, next) ? listed : next;
 }
 
+/* The replica must be eligible, so it has answered, and neither of its priorities is 0. */
 static struct rank
 find_worst_rank(const struct plan_facts *f, const struct replica *r)
 {
@@ -288,14 +289,12 @@ find_worst_rank(const struct plan_facts *f, const struct replica *r)
 	/* 1. Nothing is known of it, so it may come last. */
 	if (r->hidden && r->priority < 0)
 		return last;
-	/* 2. An offset that still advances, or that is unknown, may be the least. */
-	if (!f->settled || !r->answered)
+	/* 2. An offset that still advances may be the least. */
+	if (!f->settled)
 		listed.offset = next.offset = 0;
-	/* 3. Priority 0 is no rank, and a hidden replica has none in the list. */
-	if (listed.priority == 0 || r->hidden)
+	/* 3. A hidden replica has no rank in the list. */
+	if (r->hidden)
 		listed = last;
-	if (next.priority == 0)
-		return listed;
 	/* 4. An old INFO is certain to be refreshed before the choice. */
 	if (r->listed.age_ms > REFRESHED_MS)
 		return next;
