@@ -81,10 +81,11 @@ check_PROGRAMS += %D%/sim/sim
 TESTS += %D%/sim/check.sh
 %D%/sim/check.log: %D%/sim/sim
 
+include tests/rules/local.mk
 include tests/scenario/local.mk
 
 # Each deliberate mistake has to be found: in the core by the simulator, in failovers by a story or the search.
-check-mutants:
+check-mutants: check-rules
 	CC='$(CC)' $(SHELL) $(srcdir)/%D%/sim/mutants.sh
 	MAKE='$(MAKE)' $(SHELL) $(srcdir)/%D%/scenario/mutants.sh
 .PHONY: check-mutants

@@ -1,0 +1,185 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Finds the numbered rules of a C file, and adds switches that turn them off at run time.
+
+A rule begins with a comment such as /* 2. ... */, and ends at the next one or with its block.
+Its outermost statements get these switches:
+
+    if, else             one each: the branch is not taken
+    a computed return    of a bool, or with ?: two, for true and for false; else one: it returns 0
+    any other return     one, if the rule has no other switch: it returns the opposite
+    the other statements one for all: they are skipped, and a plain variable is assigned 0
+    a declaration        none
+
+The source must be formatted as .clang-format says.
+"""
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass, field
+from typing import Iterator
+
+TOKEN = re.compile(r"""/\*.*?\*/ | //[^\n]* | ^\#(?:\\\n|[^\n])*
+                       | "(?:\\.|[^"\\])*" | '(?:\\.|[^'\\])*' | \w+ | == | \S""", re.S | re.M | re.X)
+# A number that begins a comment, or a line after a sentence. This also matches faulty numbers
+# such as "2a." and "Rule 2:", so that they are reported.
+NUMBER = re.compile(r"(?:\A/[*/]|[.:]\n)[\s*]*(\d+[a-z]?[.)]|Rule \d+[.:])\s")
+DECLARATION = re.compile(r"(?!goto\b|do\b)\w+\s+\**\w")
+CLOSING = {"(": ")", "[": "]", "{": "}"}
+
+
+class RuleError(Exception):
+    """A rule cannot be switched off. The text begins with its line number."""
+
+
+@dataclass
+class Switch:
+    number: int  # it is turned off while the C function rule_is_off(number) returns true
+    line: int
+    effect: str
+
+
+@dataclass
+class Rule:
+    function: str
+    number: int
+    line: int
+    switches: list[Switch] = field(default_factory=list)
+
+
+class Source:
+    """A C file and its rules. A position is the index of a token; comments are not tokens."""
+
+    def __init__(self, text: str, numbers: Iterator[int]) -> None:
+        """Takes the switches' numbers from `numbers`. Raises RuleError."""
+        self.text = text
+        self.numbers = numbers
+        self.rules: list[Rule] = []
+        self.tokens: list[re.Match[str]] = []
+        self.insertions: list[tuple[int, str]] = []
+        self.labels: dict[int, tuple[str, int]] = {}  # the number and line of a rule, by position
+        for token in TOKEN.finditer(text):
+            if token[0].startswith(("/*", "//")):
+                self.read_comment(token)
+            elif not token[0].startswith("#"):
+                self.tokens.append(token)
+        self.words = [token[0] for token in self.tokens]
+        for at, (label, line) in self.labels.items():
+            self.add_rule(at, label, line)
+
+    def render(self) -> str:
+        """Returns the source with its switches. All lines keep their numbers."""
+        text = self.text
+        for offset, addition in reversed(sorted(self.insertions, key=lambda pair: pair[0])):
+            text = text[:offset] + addition + text[offset:]
+        return text
+
+    # ---- reading ----
+
+    def find_line(self, token: re.Match[str]) -> int:
+        return self.text.count("\n", 0, token.start()) + 1
+
+    def read_comment(self, comment: re.Match[str]) -> None:
+        for label in NUMBER.findall(comment[0]):
+            line = self.find_line(comment)
+            if len(self.tokens) in self.labels or (self.tokens and self.find_line(self.tokens[-1]) == line):
+                raise RuleError(f"{line}: each rule needs a comment of its own, above its statements")
+            self.labels[len(self.tokens)] = label, line
+
+    def skip_group(self, at: int) -> int:
+        """Returns the position after this token or, if it is an opening bracket, after its partner."""
+        if self.words[at] in CLOSING:
+            at = self.find_word(at + 1, CLOSING[self.words[at]])
+        return at + 1
+
+    def find_word(self, at: int, *words: str) -> int:
+        """Returns the position of the next of these words that is not in further brackets."""
+        while self.words[at] not in words:
+            at = self.skip_group(at)
+        return at
+
+    def skip_statement(self, at: int) -> int:
+        word = self.words[at]
+        if word == "{":
+            return self.skip_group(at)
+        if self.words[at + 1] == "(":
+            body = self.skip_group(at + 1)
+            is_loop_macro = re.match(r"[\w{]", self.words[body]) and word != "return"
+            if word in ("if", "for", "while", "switch") or is_loop_macro:
+                end = self.skip_statement(body)
+                return self.skip_statement(end + 1) if word == "if" and self.words[end] == "else" else end
+        return self.find_word(self.skip_statement(at + 1) if word == "do" else at, ";") + 1
+
+    def find_function(self, at: int, line: int) -> tuple[str, bool]:
+        """Returns the name of the function with this statement, and whether it returns a bool."""
+        if 0 < at < len(self.words) and self.words[at - 1] in (";", "{", "}") and self.words[at] != "else":
+            before = self.text[:self.tokens[at].start()]
+            if before.rfind("\n{") > before.rfind("\n}"):
+                result, name = re.findall(r"(\S+)\n(\w+)\(", before)[-1]
+                return name, result == "bool"
+        raise RuleError(f"{line}: this rule cannot be switched off: put its number above a whole statement")
+
+    # ---- adding switches ----
+
+    def add_rule(self, at: int, label: str, line: int) -> None:
+        function, returns_bool = self.find_function(at, line)
+        # A list may go on in another function, which may stand before the first.
+        previous = [rule.number for rule in self.rules if rule.function == function]
+        if not re.fullmatch(r"\d+\.", label) or (previous and int(label[:-1]) != previous[-1] + 1):
+            raise RuleError(f'{line}: number the rules of {function}() as "1.", "2." and so on, not "{label}"')
+        rule = Rule(function, int(label[:-1]), line)
+        self.rules.append(rule)
+        first, skipped = at, ""
+        while self.words[at] not in ("}", "case", "default") and (at == first or at not in self.labels):
+            end = self.skip_statement(at)
+            if self.words[at] == "if":
+                self.switch_branches(at)
+            elif self.words[at] == "return":
+                self.switch_return(at, end - 1, returns_bool)
+            elif not DECLARATION.match(self.text, self.tokens[at].start()):
+                skipped = skipped or self.add_switch(at, "its plain statements are skipped")
+                self.switch_plain(at, end - 1, skipped)
+            at = end
+        if not rule.switches:
+            raise RuleError(f"{line}: this rule cannot be switched off: it needs a statement that acts or decides")
+
+    def add_switch(self, at: int, effect: str) -> str:
+        """Adds a switch to the last rule, and returns the C expression that reads it."""
+        switch = Switch(next(self.numbers), self.find_line(self.tokens[at]), effect)
+        self.rules[-1].switches.append(switch)
+        return f"rule_is_off({switch.number})"
+
+    def wrap(self, first: int, end: int, before: str, after: str) -> None:
+        self.insertions += [(self.tokens[first].start(), before), (self.tokens[end - 1].end(), after)]
+
+    def switch_branches(self, at: int) -> None:
+        body = self.skip_group(at + 1)
+        self.wrap(at + 1, body, f"(!{self.add_switch(at, 'this condition is false')} && ", ")")
+        end = self.skip_statement(body)
+        if self.words[end:end + 2] == ["else", "if"]:
+            self.switch_branches(end + 1)
+        elif self.words[end] == "else":
+            self.wrap(end, end + 1, "", f" if (!{self.add_switch(end, 'this else is skipped')})")
+
+    def switch_return(self, at: int, semicolon: int, returns_bool: bool) -> None:
+        value = at + 1
+        condition_end = self.find_word(value, "?", ";")
+        if value == semicolon:
+            return
+        if value + 1 == semicolon:
+            if not self.rules[-1].switches:
+                off = self.add_switch(at, "this returns the opposite")
+                self.wrap(value, semicolon, f"{off} ? !{self.words[value]} : ", "")
+        elif returns_bool or condition_end != semicolon:
+            true = self.add_switch(at, "this condition is true")
+            false = self.add_switch(at, "this condition is false")
+            self.wrap(value, condition_end, f"{true} || !{false} && (", ")")
+        else:
+            off = self.add_switch(at, "this returns 0")
+            self.wrap(value, semicolon, "({ __auto_type rule_value = (",
+                      f"); {off} ? (typeof(rule_value)){{ 0 }} : rule_value; }})")
+
+    def switch_plain(self, at: int, last: int, off: str) -> None:
+        if self.words[at + 1] == "=":  # skipping it could leave the variable undefined
+            self.wrap(at + 2, last, f"{off} ? (typeof({self.words[at]})){{ 0 }} : (", ")")
+        else:
+            self.wrap(at, last + 1, f"if (!{off}) {{ ", " }")

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* The rules that a handover checks before it requests the failover. */
+#include "failover/handover_check.c"
+
+#include "handover_fixture.h"
+
+/* The other Sentinel lists a replica as a master, and is about to ask it again. */
+static void
+list_stale_role(void)
+{
+	surveyed.sentinel[1].replica[0].master = true;
+	surveyed.sentinel[1].replica[0].age_ms = INFO_PERIOD_MS;
+}
+
+static void
+prefer_lagging_replica(void)
+{
+	set_offsets(900, 800);
+	entries[1].priority = answers[1].priority = 10;
+}
+
+TABLE(run_checks, start_dead, run_checks(&handover, &known, leader))
+{
+	ROW(1, "a replica is listed as a master", (start_live(), list_stale_role()),
+	    result == CHECK_POSTPONED);
+	ROW(2, "the master follows an outside Redis",
+	    (handover.opt.demoted = true, handover.info.master = false,
+	        handover.info.upstream = (struct svip_host){ "10.0.0.99", 6379 }),
+	    result == CHECK_FAILED && has_said("migration"));
+	ROW(2, "it follows one of its replicas",
+	    (handover.opt.demoted = true, handover.info.master = false,
+	        handover.info.upstream = entries[0].host),
+	    result == CHECK_PASSED);
+	ROW(2, "a command is disabled",
+	    (start_live(), surveyed.command_disabled = true, surveyed.missing_command = "EXEC"),
+	    result == CHECK_FAILED && has_said("EXEC"));
+	ROW(3, "there is a target", USUAL, result == CHECK_PASSED);
+	ROW(3, "a replica is busy", answers[1].busy = true, result == CHECK_WAITS);
+	ROW(3, "this Sentinel lists no replica", leader->n_replicas = 0,
+	    result == CHECK_WAITS && handover.request.sentinel == 1);
+	ROW(3, "the last Sentinel is reconnecting",
+	    (start_live(), known.usable[1] = false, entries[0].down = entries[1].down = true),
+	    result == CHECK_POSTPONED);
+	ROW(3, "it could choose a rival",
+	    (prefer_lagging_replica(), surveyed.node[0].unsteerable = "old"),
+	    result == CHECK_WAITS);
+	ROW(3, "all replicas lack data", set_offsets(800, 800),
+	    result == CHECK_FAILED && handover.step == HANDOVER_FAILED && handover.lacking);
+}
+
+TABLE(run_target_checks, start_dead, run_checks(&handover, &known, leader))
+{
+	ROW(4, "too few replicas survive",
+	    (known.master.may_return = true, answers[0].min_replicas = 2),
+	    result == CHECK_FAILED && has_said("min-replicas-to-write"));
+	ROW(4, "too few would follow",
+	    (start_live(), handover.info.needs_replicas = true, handover.info.min_replicas = 3),
+	    result == CHECK_FAILED && has_said("min-replicas-to-write"));
+	ROW(5, "the master is loading more writes",
+	    (known.master.loading = known.master.aof = true,
+	        known.master.end.written = make_position(950)),
+	    result == CHECK_FAILED && has_said("may lack writes"));
+	ROW(5, "a stop would lose persistence",
+	    (start_live(), handover.opt.kind = HANDOVER_STOPPING, answers[0].less_durable = true,
+	        answers[0].durability = DURABILITY_NOTHING),
+	    result == CHECK_FAILED && has_said("persists nothing"));
+	ROW(6, "Sentinel must be steered", prefer_lagging_replica(),
+	    result == CHECK_WAITS && handover.steered == entries[0].run_id);
+	ROW(6, "steering has had no effect",
+	    (prefer_lagging_replica(), handover.now += HANDOVER_CHOICE_MS + 1),
+	    result == CHECK_FAILED);
+	ROW(6, "Sentinel needs a new INFO",
+	    (leader->sees_down = true, entries[0].age_ms = entries[1].age_ms = INFO_VALID_MS + 1),
+	    result == CHECK_WAITS);
+	ROW(6, "it is ready after a failed attempt", handover.lacking = true,
+	    result == CHECK_PASSED && !handover.lacking);
+	ROW(7, "the last leader would miss it",
+	    (known.lingers[1] = true, surveyed.sentinel[1].n_replicas = 1),
+	    result == CHECK_WAITS && has_said("previous failover"));
+	ROW(7, "a Sentinel would undo the promotion", list_stale_role(), result == CHECK_WAITS);
+	ROW(7, "a better moment will come", (start_live(), handover.opt.now = false),
+	    result == CHECK_WAITS);
+	ROW(7, "other masters are moving", known.crowded = true, result == CHECK_WAITS);
+	ROW(7, "the time is right", USUAL, result == CHECK_PASSED && handover.n_choices == 2);
+}

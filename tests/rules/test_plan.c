@@ -1,0 +1,227 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* The rules that judge the replicas and predict Sentinel's choice. */
+#include "failover/plan.c"
+
+#include "table.h"
+
+enum { LINEAGE = 1, OTHER_LINEAGE = 3 };
+
+static struct plan_facts facts;
+static struct plan plan;
+static struct replica *const first = &facts.replica[0], *const second = &facts.replica[1];
+static struct rank rank;
+static bool counts_any_node;
+
+static struct replica *
+add_replica(struct svip_host host)
+{
+	facts.replica[facts.n] = (struct replica){ .listed = { .host = host,
+		                                       .priority = 100,
+		                                       .linked = true,
+		                                       .age_ms = 5000,
+		                                       .offset = 500,
+		                                       .run_id = 1 },
+		.answered = true,
+		.data = { .at = { LINEAGE, 900 }, .keys = 9 },
+		.priority = 100,
+		.rated_offset = 900,
+		.steerable = true };
+	return &facts.replica[facts.n++];
+}
+
+/* The master is dead. Two replicas have offset 900, and Sentinel's old INFO shows them at 500. */
+static void
+start(void)
+{
+	facts = (struct plan_facts){ .settled = true,
+		.data_first = true,
+		.needed = { LINEAGE, 800 },
+		.tolerated = DIFFERENCE_NO_HOLDER };
+	add_replica((struct svip_host){ "10.0.0.12", 6379 });
+	add_replica((struct svip_host){ "10.0.0.13", 6379 });
+	counts_any_node = false;
+}
+
+static void
+set_offset(struct replica *r, uint64_t offset)
+{
+	r->data.at.offset = r->rated_offset = offset;
+}
+
+static void
+set_priority(struct replica *r, int priority)
+{
+	r->priority = r->listed.priority = priority;
+}
+
+static void
+silence(struct replica *r)
+{
+	*r = (struct replica){ .listed = r->listed, .priority = -1 };
+}
+
+/* Sentinel prefers the second replica, and svipd cannot change that. */
+static void
+start_with_rival(void)
+{
+	start();
+	set_priority(second, 10);
+	first->steerable = false;
+	facts.tolerated = DIFFERENCE_DOUBT;
+}
+
+TABLE(plan_blames_difference, start_with_rival,
+    (plan_make(&facts, &plan), plan_blames_difference(&facts, &plan)))
+{
+	ROW(1, "Sentinel may choose an unlisted replica",
+	    (second->differs = DIFFERENCE_UNSAFE, facts.unlisted = true), !result);
+	ROW(1, "there is no culprit", USUAL, !result);
+	ROW(1, "the verdict is about a rival",
+	    (second->unfit = "port", second->differs = DIFFERENCE_NO_HOLDER),
+	    result && plan.verdict == PLAN_RIVAL);
+	ROW(2, "the rival would evict keys", second->differs = DIFFERENCE_UNSAFE, result);
+	ROW(3, "the rival is a second entry",
+	    (second->twice = true, second->node = -1, second->unfit = "no node"), result);
+	ROW(4, "the rival has another port",
+	    (second->unfit = "port", second->differs = DIFFERENCE_NO_HOLDER), result);
+	ROW(4, "its node is unfit for another reason", second->unfit = "maintenance", !result);
+}
+
+/* The second replica has the most writes, but is not eligible yet. */
+static void
+start_with_syncing(void)
+{
+	start();
+	set_offset(second, 950);
+	second->data.syncing = true;
+}
+
+TABLE(is_worth_waiting_for, start_with_syncing,
+    (plan_once(&facts, &plan), is_worth_waiting_for(&facts, &plan, 1)))
+{
+	ROW(1, "it reports priority 0", second->priority = 0, !result);
+	ROW(2, "it is busy", (silence(second), second->busy = true), result);
+	ROW(3, "its obstacle will last",
+	    (second->data.syncing = false, second->unfit = "maintenance"), !result);
+	ROW(4, "it has more writes", USUAL, result);
+	ROW(4, "it has just as many", set_offset(second, 900), !result);
+}
+
+static bool
+has_rank(int priority, uint64_t offset)
+{
+	return rank.priority == priority && rank.offset == offset;
+}
+
+TABLE(find_best_rank, start, (rank = find_best_rank(&facts, first), 0))
+{
+	ROW(1, "it is hidden and unknown", (first->hidden = true, first->priority = -1),
+	    has_rank(1, UINT64_MAX));
+	ROW(2, "its offset advances", facts.settled = false, has_rank(100, UINT64_MAX));
+	ROW(2, "it is silent", silence(first), has_rank(100, UINT64_MAX));
+	ROW(3, "Sentinel lists priority 0", first->listed.priority = 0, has_rank(100, 900));
+	ROW(3, "it reports priority 0", first->priority = 0, has_rank(100, 500));
+	ROW(4, "the listed rank is better", first->listed.priority = 10, has_rank(10, 500));
+	ROW(4, "the next rank is better", USUAL, has_rank(100, 900));
+}
+
+TABLE(find_worst_rank, start, (rank = find_worst_rank(&facts, first), 0))
+{
+	ROW(1, "it is hidden and unknown", (first->hidden = true, first->priority = -1),
+	    has_rank(INT_MAX, 0));
+	ROW(2, "its offset advances", facts.settled = false, has_rank(100, 0));
+	ROW(3, "it is hidden", (first->hidden = true, first->listed.age_ms = 0),
+	    has_rank(INT_MAX, 0));
+	ROW(4, "the INFO is old", first->listed.age_ms = REFRESHED_MS + 1, has_rank(100, 900));
+	ROW(5, "the listed rank is worse", first->listed.age_ms = REFRESHED_MS, has_rank(100, 500));
+	ROW(5, "the next rank is worse", (first->listed.age_ms = 0, first->priority = 200),
+	    has_rank(200, 900));
+}
+
+/* The first replica lacks the master's last write, and the second does not answer. */
+static void
+start_with_silent(void)
+{
+	start();
+	facts.end.written = (struct position){ LINEAGE, 950 };
+	silence(second);
+}
+
+TABLE(is_left_to_sentinel, start_with_silent, is_left_to_sentinel(&facts, second, first))
+{
+	ROW(1, "it is busy", second->busy = true, !result);
+	ROW(2, "its node is unfit", second->unfit = "maintenance", !result);
+	ROW(2, "the target is named", svip_host_addr(&first->listed.host, &facts.to), !result);
+	ROW(3, "the target has all writes", set_offset(first, 950), !result);
+	ROW(4, "it is preferred, and was seen level",
+	    (second->listed.priority = 10, second->listed.offset = 900), result);
+	ROW(5, "it is preferred, and may have fewer", second->listed.priority = 10, !result);
+	ROW(5, "only more writes would put it first", USUAL, result);
+}
+
+TABLE(plan_with_steering, start, (plan_with_steering(&facts, false, &plan), plan.verdict))
+{
+	ROW(1, "a replica is listed twice", second->listed.host = first->listed.host,
+	    result == PLAN_TWICE && plan.culprit == 1);
+	ROW(2, "Sentinel prefers one that is behind",
+	    (set_priority(second, 10), set_offset(second, 700)),
+	    result == PLAN_STEER && plan.target == 0);
+	ROW(3, "the named replica is behind",
+	    (svip_host_addr(&second->listed.host, &facts.to), set_offset(second, 700)),
+	    result == PLAN_NOT_TARGET && plan.culprit == 1);
+}
+
+TABLE(plan_by_data, start_with_rival, (plan_by_data(&facts, &plan), plan.verdict))
+{
+	ROW(1, "a replica is busy", (silence(second), second->busy = facts.patient = true),
+	    result == PLAN_WAIT && plan.culprit == 1);
+	ROW(2, "Sentinel insists on one with fewer writes", set_offset(second, 850),
+	    result == PLAN_GO && plan.target == 1);
+}
+
+TABLE(has_writes_to_keep, start, has_writes_to_keep(&facts, first, counts_any_node))
+{
+	ROW(1, "it is loading", first->data.loading = true, !result);
+	ROW(2, "it has priority 0", set_priority(first, 0), !result);
+	ROW(2, "the caller counts that, too", (set_priority(first, 0), counts_any_node = true),
+	    result);
+	ROW(3, "it is a foreign master",
+	    (first->data.master = true, first->data.at.replid = OTHER_LINEAGE), !result);
+	ROW(3, "it was promoted from this lineage",
+	    (first->data.master = true, first->data.fork = first->data.at,
+	        first->data.at.replid = OTHER_LINEAGE),
+	    result);
+}
+
+static void
+start_with_worse(void)
+{
+	start();
+	first->differs = DIFFERENCE_WORSE;
+}
+
+/*
+ * The first replica is unfit, but has more writes than the second. A third has another lineage, and
+ * the master's is unknown, so no comparison shows that the third has fewer.
+ */
+static void
+admit_unfit_beside_stranger(void)
+{
+	add_replica((struct svip_host){ "10.0.0.14", 6379 })->data.at.replid = OTHER_LINEAGE;
+	set_offset(first, 950);
+	set_offset(second, 850);
+	first->unfit = "maintenance";
+	facts.needed = (struct position){ 0 };
+	facts.any_offset = facts.handover_follows = true;
+}
+
+TABLE(try_stricter_plan, start_with_worse,
+    (plan_by_data(&facts, &plan), try_stricter_plan(&facts, &plan)))
+{
+	ROW(1, "the difference is harmless", first->differs = DIFFERENCE_WARNING, !result);
+	ROW(2, "the target is unfit", admit_unfit_beside_stranger(), !result && plan.target == 0);
+	ROW(2, "it is fit", USUAL, result && plan.verdict == PLAN_STEER && plan.target == 1);
+	ROW(3, "Sentinel cannot be steered to the other", second->steerable = false, !result);
+	ROW(4, "the other has fewer writes", set_offset(second, 850), !result && plan.target == 0);
+	ROW(4, "the other has just as many", USUAL, result && plan.target == 1);
+}
