@@ -3,7 +3,7 @@
 
 EXTRA_DIST += %D%/svipctl.bash %D%/svipctl.zsh %D%/svipd.service.in %D%/svipd.init.in %D%/svipd.openrc.in %D%/svipd.sysusers %D%/svipd.tmpfiles
 
-EXTRA_DIST += %D%/Containerfile %D%/svipd.needrestart
+EXTRA_DIST += %D%/Containerfile %D%/svipd.needrestart %D%/svipd-stop.service.in
 
 # Packaging. Only configure.ac has the version, so "make dist" generates the files that contain it.
 EXTRA_DIST += %D%/debian %D%/svipd.spec.in %D%/replace-local.sh
@@ -62,14 +62,17 @@ role_varsdir = $(examplesdir)/ansible/roles/svipd/vars
 dist_role_vars_DATA = %D%/ansible/roles/svipd/vars/main.yml
 
 dist_pkglibexec_SCRIPTS = %D%/mover-aws %D%/mover-hetzner %D%/stop-or-leave %D%/track-bgp %D%/track-gateway
-systemdsystemunit_DATA = %D%/svipd.service
+systemdsystemunit_DATA = %D%/svipd.service %D%/svipd-stop.service
 initdir = $(sysconfdir)/init.d
 init_SCRIPTS = %D%/svipd
 examples_DATA = %D%/svipd.openrc
-CLEANFILES += %D%/svipd.service %D%/svipd %D%/svipd.openrc
+CLEANFILES += %D%/svipd.service %D%/svipd-stop.service %D%/svipd %D%/svipd.openrc
 
 %D%/svipd.service: $(srcdir)/%D%/svipd.service.in Makefile
 	$(AM_V_GEN)$(MKDIR_P) %D% && $(SUBSTITUTE) $(srcdir)/%D%/svipd.service.in >$@.tmp && mv $@.tmp $@
+
+%D%/svipd-stop.service: $(srcdir)/%D%/svipd-stop.service.in Makefile
+	$(AM_V_GEN)$(MKDIR_P) %D% && $(SUBSTITUTE) $(srcdir)/%D%/svipd-stop.service.in >$@.tmp && mv $@.tmp $@
 
 %D%/svipd: $(srcdir)/%D%/svipd.init.in Makefile
 	$(AM_V_GEN)$(MKDIR_P) %D% && $(SUBSTITUTE) $(srcdir)/%D%/svipd.init.in >$@.tmp && \
@@ -110,8 +113,9 @@ uninstall-local:
 	rm -f "$(DESTDIR)$(sysusersdir)/svipd.conf" "$(DESTDIR)$(tmpfilesdir)/svipd.conf"
 	rm -f "$(DESTDIR)$(bashcompletiondir)/svipctl" "$(DESTDIR)$(bashcompletiondir)/svipd" "$(DESTDIR)$(zshcompletiondir)/_svipctl"
 
-# Checks that the unit and the init scripts have the installed paths. "make distcheck" runs this with another prefix.
+# Checks that the units and the init scripts have the installed paths. "make distcheck" runs this with another prefix.
 installcheck-local:
+	grep -qF '$(pkglibexecdir)/stop-or-leave' "$(DESTDIR)$(systemdsystemunitdir)/svipd-stop.service"
 	for f in "$(systemdsystemunitdir)/svipd.service" "$(initdir)/svipd" "$(examplesdir)/svipd.openrc"; do \
 		grep -qF '$(configdir)/svipd.conf' "$(DESTDIR)$$f" || { echo "$$f: no $(configdir)"; exit 1; }; \
 		for p in "$(sbindir)/svipd" "$(pkglibexecdir)/stop-or-leave"; do \

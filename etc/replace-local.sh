@@ -12,7 +12,8 @@ replace_local()
 		[ $link != sbin/svipd ] || program=/usr/sbin/svipd
 		[ ! -e /usr/local/$link ] || ln -sf $program /usr/local/$link
 	done
-	for file in lib/systemd/system/svipd.service lib/sysusers.d/svipd.conf lib/tmpfiles.d/svipd.conf libexec/svipd/stop-or-leave \
+	for file in lib/systemd/system/svipd.service lib/systemd/system/svipd-stop.service \
+	    lib/sysusers.d/svipd.conf lib/tmpfiles.d/svipd.conf libexec/svipd/stop-or-leave \
 	    share/man/man8/svipd.8 share/man/man8/svipctl.8 share/man/man5/svipd.conf.5 share/doc/svipd \
 	    share/bash-completion/completions/svipd share/bash-completion/completions/svipctl \
 	    share/zsh/site-functions/_svipctl; do

@@ -111,7 +111,7 @@ def test_a_reload_that_the_daemon_refuses_fails(init):
 
 
 @pytest.mark.ci
-@pytest.mark.parametrize("file, key", [("svipd", "Should-Start:"), ("svipd", "Should-Stop:"), ("svipd.service", "After="),
+@pytest.mark.parametrize("file, key", [("svipd", "Should-Start:"), ("svipd", "Should-Stop:"), ("svipd-stop.service", "After="),
                                        ("svipd.openrc", "\tafter ")])
 def test_svipd_is_ordered_after_valkey_as_after_redis(file, key):
     line = " ".join(line for line in (ETC / file).read_text().splitlines() if key in line)

@@ -39,6 +39,7 @@ def with_svipd(c, *options, more=""):
         text = re.sub("^svipd:.*\n", "", (m.root / "etc" / file).read_text(), flags=re.M)
         (m.root / "etc" / file).write_text(text + line)
     (m.root / "etc/systemd/system/svipd.service").write_text(unit)
+    shutil.copy(Path(program("svipd")).parent / "etc/svipd-stop.service", m.root / "etc/systemd/system")
     (m.root / "var/tmp").mkdir()
     (m.root / "var/tmp").chmod(0o1777)
     etc = m.root / "etc/svipd"

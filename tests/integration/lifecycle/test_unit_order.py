@@ -1,0 +1,99 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Under a real systemd, svipd starts together with Redis, but stops before it. An upgrade or a downgrade of the units keeps that stop."""
+
+import shutil
+from pathlib import Path
+
+import pytest
+from automatic import assert_nothing_lost, call, info, requests
+from cluster import REPO, SENTINEL_PORT, program
+from netns import eventually
+from servers import Server, needs_systemd, write
+
+pytestmark = [pytest.mark.root, needs_systemd]
+
+UNITS = "/etc/systemd/system"
+ONE_UNIT = "1.1.0"  # the last release without svipd-stop.service
+
+
+def begin(make_cluster):
+    """Only h1, which has the master, runs systemd."""
+    c = make_cluster(start=False, lease=8.0, down_after=30000)
+    h1 = c.add(Server(c, "h1", {"lease": '"8s"'}, "repl-diskless-sync-delay 0\nloading-process-events-interval-bytes 1024\n"))
+    with eventually(lambda: c.redis("h1", SENTINEL_PORT), "Sentinel listens") as sentinel:
+        c._myid["h1"] = sentinel.call("SENTINEL", "MYID")  # for the other Sentinels' files
+    for start in c.start_redis, c.start_sentinel, c.start_svipd:
+        for name in "h2", "h3":
+            start(name)
+    h1.sh("svipctl wait-ready 90")
+    return c, h1
+
+
+def install(host, release):
+    """Replaces the program, its helper and the units as a package does, and restarts svipd. None stands for this version."""
+    build = Path(program("svipd", release)).parent
+    directory = f"/opt/{release}"  # /usr is read-only
+    host.path(directory).mkdir(parents=True, exist_ok=True)
+    for file in build / "svipd", (build if release else REPO) / "etc/stop-or-leave":
+        shutil.copy(file, host.path(directory))
+    host.sh(f"rm {UNITS}/svipd*.service")
+    for unit in build.glob("etc/svipd*.service"):
+        shutil.copy(unit, host.path(UNITS))
+    host.sh(f"sed -Ei 's,/usr/\\S*(sbin|libexec/svipd)/,{directory}/,g' {UNITS}/svipd*.service\n"
+            "systemctl daemon-reload; systemctl try-restart svipd; svipctl wait-ready 90")
+
+
+def assert_hands_over_first(c, host, stop, redis="redis-server"):
+    assert c.observer.moves(c.all_vips()[0]) == ["h1"] and c.epoch() == 0
+    writer, before = c.writer(), len(host.journal())
+    stop()
+    holder = eventually(lambda: c.holders() - {"h1"}, c.describe).pop()
+    for unit in redis, "redis-sentinel":
+        journal = eventually(lambda: f"Stopping {unit}.service" in (text := host.journal()[before:]) and text, host.journal, every=0.3)
+        assert "Stopped svipd.service" in journal.split(f"Stopping {unit}.service")[0], journal
+    assert "svipd-stop.service: Failed" not in journal and requests(c, holder) == []
+    assert_nothing_lost(c, writer, holder)
+
+
+@pytest.mark.ci
+def test_svipd_stops_before_redis_and_runs_while_redis_loads(make_cluster):
+    c, h1 = begin(make_cluster)
+    call(c, "h1", "MSET", *(f"{n:08}" for n in range(20000)))
+    call(c, "h1", "CONFIG", "SET", "key-load-delay", 10000)  # 100 s in all
+    call(c, "h1", "CONFIG", "REWRITE")
+    h1.sh("for n in 1 2 3 4 5 6; do systemctl restart svipd; done; svipctl wait-ready 90")  # more than systemd's default start limit
+    assert_hands_over_first(c, h1, h1.reboot)
+    eventually(lambda: c.status("h1") and info(c, "h1")["loading"] == "1", "svipd runs while Redis loads", every=0.2)
+    h1.sh("systemctl restart svipd")
+    assert h1.systemctl("is-active", "svipd", "redis-server")[1].split() == ["active", "activating"]
+
+
+def test_one_command_stops_svipd_first_after_it_was_killed(make_cluster):
+    c, h1 = begin(make_cluster)
+    h1.sh("systemctl kill -s KILL svipd; svipctl wait-ready 90")
+    assert_hands_over_first(c, h1, lambda: h1.sh("systemctl stop svipd redis-server redis-sentinel"))
+
+
+@pytest.mark.ci("upgrade")
+@pytest.mark.parametrize("change", ["upgrade", "downgrade"])
+def test_the_first_shutdown_with_other_units_hands_over(make_cluster, change):
+    try:
+        program("svipd", ONE_UNIT)
+    except FileNotFoundError as error:
+        pytest.skip(str(error))
+    c, h1 = begin(make_cluster)
+    install(h1, ONE_UNIT)
+    if change == "upgrade":
+        h1.sh("systemctl stop svipd-stop")  # as on a host that has never had it
+        install(h1, None)
+    assert_hands_over_first(c, h1, h1.reboot)
+
+
+@pytest.mark.parametrize("unit", ["svipd", "svipd-stop"])
+def test_a_drop_in_orders_a_redis_of_another_name(make_cluster, unit):
+    c, h1 = begin(make_cluster)
+    write(h1.path(f"{UNITS}/{unit}.service.d/cache.conf"), "[Unit]\nAfter=cache.service\n")
+    h1.sh(f"cp /lib/systemd/system/redis-server.service {UNITS}/cache.service; systemctl daemon-reload\n"
+          "svipctl auto-failover pause; systemctl stop redis-server; systemctl start cache\n"
+          "svipctl wait-ready 90; svipctl auto-failover resume")
+    assert_hands_over_first(c, h1, h1.reboot, "cache")
