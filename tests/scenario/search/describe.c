@@ -115,6 +115,27 @@ describe_variations(FILE *f, const struct schedule *s)
 	fputc('\n', f);
 }
 
+/* Leaves out what no event makes use of. */
+static void
+describe_boot(FILE *f, const struct schedule *s, int h)
+{
+	const struct boot *b = &s->boot[h];
+	unsigned events = 0;
+
+	for (int i = 0; i < s->n_events; i++)
+		events |= s->event[i].hosts & BIT(h) ? BIT(s->event[i].kind) : 0;
+	if (events & HOST_DOWN && b->network_ms > 0)
+		fprintf(f, "#   on %c, the network comes up %d ms late\n", 'A' + h, b->network_ms);
+	if (!(events & REDIS_DOWN) || !has_redis(s, h))
+		return;
+	if (b->load_ms > 0)
+		fprintf(f, "#   on %c, Redis loads for %d ms at its start\n", 'A' + h, b->load_ms);
+	if (events & SVIPD_DOWN && b->svipd_after_load)
+		fprintf(f, "#   on %c, svipd starts after the load\n", 'A' + h);
+	if (events & BIT(POWER_LOSS) && s->disk[h] == AOF && b->unsynced_ms > 0)
+		fprintf(f, "#   on %c, the last %d ms are not synced\n", 'A' + h, b->unsynced_ms);
+}
+
 void
 describe_schedule(FILE *f, const struct schedule *s)
 {
@@ -141,6 +162,8 @@ describe_schedule(FILE *f, const struct schedule *s)
 	if (s->bypass)
 		fputs("#   a second client bypasses the VIP\n", f);
 	describe_variations(f, s);
+	for (int h = 0; h < s->hosts; h++)
+		describe_boot(f, s, h);
 	for (int i = 0; i < s->n_events; i++) {
 		if (s->event[i].hosts != 0)
 			describe_event(f, &s->event[i], i + 1);

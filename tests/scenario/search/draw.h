@@ -16,6 +16,7 @@ void persist_alike(struct schedule *, int disk);
 
 /* Gives a few seeds their events, and adapts their servers. Returns false for all other seeds. */
 bool draw_rare(struct schedule *);
+void draw_boot(struct boot *);
 void draw_variations(struct schedule *, bool is_rare);
 
 #endif

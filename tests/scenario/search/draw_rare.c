@@ -191,6 +191,19 @@ container_restarts_with_host_names(struct schedule *s)
 	add(s, 0, kind, BIT(A), 100, 1500);
 }
 
+/* The master's host is back before svipd would replace it, but its Redis does not serve yet. */
+static void
+master_is_reset_and_boots_slowly(struct schedule *s)
+{
+	persist_alike(s, percent(75) ? SNAPSHOT : AOF);
+	s->moves = s->moves_since_snapshot = below(3);
+	if (s->auto_failover && percent(60))
+		s->after_ms = ONE_OF(20000, 120000);
+	draw_boot(&s->boot[A]);
+	s->boot[A].unsynced_ms = below(1001);
+	add(s, 0, POWER_LOSS, BIT(A), 100, 1500);
+}
+
 bool
 draw_rare(struct schedule *s)
 {
@@ -213,6 +226,9 @@ draw_rare(struct schedule *s)
 		{ master_restarts_beside_worse_replicas, true },
 		{ master_hangs_before_a_quick_restart, true },
 		{ container_restarts_with_host_names, true },
+		{ master_is_reset_and_boots_slowly, true },
+		{ master_is_reset_and_boots_slowly, true },
+		{ master_is_reset_and_boots_slowly, true },
 	};
 	size_t i = (size_t)s->seed % CYCLE;
 

@@ -26,6 +26,27 @@ vary_persistence(struct schedule *s)
 	s->changed_ago_ms = spread(s->one_fault ? 1000 : 200, 20000);
 }
 
+/* Redis syncs its append-only file every second. Everything else is drawn for some seeds only. */
+static void
+vary_boots(struct schedule *s)
+{
+	bool is_slow = percent(40);
+
+	for (int h = 0; h < s->hosts; h++) {
+		s->boot[h].unsynced_ms = below(1001);
+		if (is_slow)
+			draw_boot(&s->boot[h]);
+	}
+}
+
+void
+draw_boot(struct boot *b)
+{
+	b->svipd_after_load = percent(50);
+	b->network_ms = percent(40) ? spread(200, 15000) : 0;
+	b->load_ms = percent(50) ? spread(2000, 120000) : 0;
+}
+
 void
 draw_variations(struct schedule *s, bool is_rare)
 {
@@ -44,4 +65,7 @@ draw_variations(struct schedule *s, bool is_rare)
 		s->down_after_ms = ONE_OF(1000, 2000, 3000);
 	for (int i = 0; i < s->n_events; i++)
 		vary_event(&s->event[i]);
+	vary_boots(s);
+	if (percent(10) && s->auto_failover)
+		s->after_ms = ONE_OF(5000, 10000, 20000);
 }

@@ -15,6 +15,7 @@ static bool with_svipd;
 static struct applied {
 	unsigned kinds;
 	bool svipd_stopping, maintenance, must_resume;
+	int network_at, loaded_at; /* of its last boot, and the last start of its Redis */
 } applied[HOSTS];
 
 bool
@@ -26,7 +27,8 @@ events_touched(unsigned kinds, unsigned hosts, int from, int to)
 			const struct episode *p = &outcome->episode[i][h];
 
 			if (kinds & BIT(schedule->event[i].kind) && hosts & BIT(h) &&
-			    p->state != PLANNED && p->began <= to && p->ends >= from)
+			    p->state != PLANNED && p->began <= to &&
+			    MAX(p->ends, p->booted) >= from)
 				return true;
 		}
 	}
@@ -160,15 +162,40 @@ advance(const struct scheduled_event *e, struct episode *p, int h)
 /* ---- what lasts ---- */
 
 static void
+apply_power(int h, unsigned active)
+{
+	struct host *host = &world->host[h];
+
+	if (active & HOST_DOWN && host->on) {
+		power_off(h);
+		if (active & BIT(POWER_LOSS))
+			fake_persistence_drop_unsynced(h, schedule->boot[h].unsynced_ms);
+	}
+	if (!(active & HOST_DOWN) && !host->on)
+		applied[h].network_at = elapsed() + schedule->boot[h].network_ms;
+	host->on = !(active & HOST_DOWN);
+}
+
+static bool
+awaits_load(int h)
+{
+	return schedule->boot[h].svipd_after_load && elapsed() < applied[h].loaded_at;
+}
+
+static bool
+lacks_network(int h)
+{
+	return elapsed() < applied[h].network_at;
+}
+
+static void
 apply_processes(int h, unsigned active)
 {
 	const unsigned sentinel_down = HOST_DOWN | BIT(SENTINEL_CRASH);
 	unsigned begun = active | kinds_in(h, STOPPING);
 	struct host *host = &world->host[h];
 
-	if (active & HOST_DOWN && host->on)
-		power_off(h);
-	host->on = !(active & HOST_DOWN);
+	apply_power(h, active);
 	if (active & REDIS_DOWN && world->redis[h].running)
 		crash_redis(h);
 	if (active & sentinel_down && world->sentinel[h].running)
@@ -179,9 +206,14 @@ apply_processes(int h, unsigned active)
 		start_sentinel(h);
 	if (!has_redis(schedule, h))
 		return;
-	if (!(begun & REDIS_DOWN) && !world->redis[h].running)
-		start_redis(h, disk_of(h), disk_of(h) == EMPTY ? 0 : schedule->load_ms);
-	if (!(begun & SVIPD_DOWN) && !host->running && with_svipd) {
+	if (!(begun & REDIS_DOWN) && !world->redis[h].running) {
+		int load_ms = disk_of(h) == EMPTY ? 0 : start_load_ms(schedule, h);
+
+		start_redis(h, disk_of(h), load_ms);
+		if (schedule->boot[h].load_ms > 0 || schedule->boot[h].svipd_after_load)
+			applied[h].loaded_at = elapsed() + load_ms + STEP_MS;
+	}
+	if (!(begun & SVIPD_DOWN) && !host->running && with_svipd && !awaits_load(h)) {
 		applied[h].svipd_stopping = false;
 		start_svipd(h);
 	}
@@ -246,18 +278,41 @@ apply_cuts(int h)
 {
 	unsigned own = applied[h].kinds;
 
-	world->cut[h][CLIENTS] = world->cut[CLIENTS][h] = own & BIT(CUT_OFF);
+	world->cut[h][CLIENTS] = world->cut[CLIENTS][h] = own & BIT(CUT_OFF) || lacks_network(h);
 	EACH_HOST(other)
 	{
-		world->cut[h][other] = (own ^ applied[other].kinds) & CUTS;
+		bool is_booting = h != other && (lacks_network(h) || lacks_network(other));
+
+		world->cut[h][other] = (own ^ applied[other].kinds) & CUTS || is_booting;
 		world->heartbeats_cut[h][other] =
 		    (own | applied[other].kinds) & BIT(HEARTBEATS_LOST);
 	}
 }
 
-static void
+/* Extends the episodes that have ended by the host's slow start. Returns its next step, or INT_MAX. */
+static int
+track_boot(int h)
+{
+	const struct applied *a = &applied[h];
+	int now = elapsed();
+
+	for (int i = 0; i < schedule->n_events; i++) {
+		struct episode *p = &outcome->episode[i][h];
+
+		if (p->state == OVER && p->booted == 0 &&
+		    BIT(schedule->event[i].kind) & (REDIS_DOWN | SVIPD_DOWN))
+			p->booted = MAX(p->ends, MAX(a->network_at, a->loaded_at));
+	}
+	return MIN(a->network_at > now ? a->network_at : INT_MAX,
+	    a->loaded_at > now ? a->loaded_at : INT_MAX);
+}
+
+/* Returns when a host that is starting next needs attention, or INT_MAX. */
+static int
 apply(void)
 {
+	int next = INT_MAX;
+
 	EACH_HOST(h)
 	{
 		apply_processes(h, kinds_in(h, ACTIVE));
@@ -265,8 +320,12 @@ apply(void)
 	}
 	EACH_HOST(h)
 	{
+		int due = track_boot(h);
+
 		apply_cuts(h);
+		next = MIN(next, due);
 	}
+	return next;
 }
 
 bool
@@ -280,7 +339,7 @@ events_play(const struct schedule *s, struct outcome *o, bool svipd)
 		applied[h] = (struct applied){ 0 };
 	}
 	for (;;) {
-		int next = INT_MAX;
+		int next = INT_MAX, boot_due;
 
 		for (int i = 0; i < s->n_events; i++) {
 			EACH_HOST(h)
@@ -292,7 +351,8 @@ events_play(const struct schedule *s, struct outcome *o, bool svipd)
 				}
 			}
 		}
-		apply();
+		boot_due = apply();
+		next = MIN(next, boot_due);
 		if (next == INT_MAX)
 			return events_touched(REDIS_DOWN, ALL_HOSTS, INT_MAX, INT_MAX);
 		run(MAX(next - elapsed(), 1));
@@ -313,5 +373,6 @@ events_end_all(void)
 			}
 		}
 	}
-	apply();
+	for (int due = apply(); due != INT_MAX; due = apply())
+		run(due - elapsed());
 }

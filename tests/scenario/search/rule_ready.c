@@ -138,7 +138,8 @@ is_undisturbed(const struct schedule *s, const struct outcome *o, const struct e
 			const struct episode *p = &o->episode[i][h];
 
 			if (p->state != PLANNED && p != own &&
-			    (is_within(p->began, from, to) || is_within(p->ends, from, to)))
+			    (is_within(p->began, from, to) ||
+			        (p->ends <= to && MAX(p->ends, p->booted) >= from)))
 				return false;
 		}
 	}

@@ -5,7 +5,7 @@
  *
  * draw.c            makes the schedule of a seed
  * draw_rare.c       aims some seeds at rare situations
- * draw_variations.c adds host names, short timeouts, a past, and other kinds of crashes
+ * draw_variations.c adds host names, short timeouts, a past, other kinds of crashes, and boots
  * describe.c        prints the schedule, and writes its svipd.conf
  * events.c          begins and ends its events
  * unlike.c          makes replicas differ from their master
@@ -102,6 +102,14 @@ enum unlikeness {
 /* Half of these fit into a small maxmemory. The rest is well over the 1 MB that svipd allows. */
 enum { OVERFLOW_KEYS = 4000 };
 
+/* How a host starts its programs. */
+struct boot {
+	bool svipd_after_load; /* as with a unit that is ordered after Redis */
+	int network_ms;        /* after a boot, the network comes up so late */
+	int load_ms;           /* of its own files; 0: as long as in a resynchronisation */
+	int unsynced_ms;       /* a power loss takes so much from its append-only file */
+};
+
 struct schedule {
 	int seed;
 	bool one_fault;
@@ -122,6 +130,7 @@ struct schedule {
 	unsigned changed_hosts;
 	enum disk former_disk;
 	int changed_ago_ms;
+	struct boot boot[HOSTS];
 	enum workload workload;
 	int cache_ttl_ms; /* most keys expire at this time; 0: never */
 	bool bypass;      /* a second client asks the Sentinels for the master */
@@ -147,12 +156,20 @@ has_redis(const struct schedule *s, int host)
 	return !s->witness || host != C;
 }
 
+/* Returns how long this host's Redis loads at its start, if it has any files. */
+static inline int
+start_load_ms(const struct schedule *s, int host)
+{
+	return s->boot[host].load_ms ?: s->load_ms;
+}
+
 /* ---- what has happened in a run ---- */
 
 /* One event on one host. */
 struct episode {
 	enum { PLANNED, STOPPING, ACTIVE, OVER } state;
 	int began, ends;
+	int booted; /* when the host has its network and its data again; 0: at `ends` */
 	bool hit_master;
 	bool accepted; /* svipd has accepted the pause */
 	/* A handover is refused if it fails before its request, or if no svipd listens. */
