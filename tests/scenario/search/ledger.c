@@ -25,6 +25,7 @@ static struct ledger {
 	struct takeover next;
 	unsigned server_run_id, master_run_id;
 	int64_t acknowledged;
+	uint32_t served_id; /* the newest write when the client was last served */
 	bool emptied;
 	bool distrusted; /* svipd's last reason for a failover was that the master had lost data */
 	bool forcing;    /* svipd's last request was that of handover --force */
@@ -202,6 +203,7 @@ note_takeover(int h)
 
 	t->to = h;
 	t->at = elapsed();
+	t->last_id = world->n_writes;
 	t->promotion = ledger->promotion[h];
 	t->all_requested &= t->promotion.requested;
 	t->lost = lacks_up_to(h, FIRST_CLIENT, world->n_writes);
@@ -222,7 +224,9 @@ note_takeover(int h)
 	ledger->emptied = empty;
 	ledger->server_run_id = r->run_id;
 	ledger->promotion[h] = (struct promotion){ 0 };
-	*t = (struct takeover){ .from = h, .all_requested = true };
+	*t = (struct takeover){
+		.from = h, .all_requested = true, .first_id = ledger->served_id + 1
+	};
 }
 
 static void
@@ -315,27 +319,29 @@ on_tick(int ticks)
 		    ledger->promotion[h].happened)
 			note_takeover(h);
 		ledger->next.last_served = elapsed();
+		ledger->served_id = world->n_writes;
 		ledger->next.keys_before = fake_redis_last(&world->redis[h])->keys;
 	}
 	ledger->acknowledged = c->acknowledged;
 }
 
 static bool
-is_unacknowledged(uint32_t id, int h)
+is_unacknowledged(uint32_t id, const struct takeover *t)
 {
-	return world->accepted_by[id] & BIT(h) && !world->acknowledged[id];
+	return id >= t->first_id && id <= t->last_id && world->accepted_by[id] & BIT(t->from) &&
+	       !world->acknowledged[id];
 }
 
-/* Returns true if this host has accepted a write that is gone, and whose client got no reply. */
+/* Returns true if a write of the term that ended here is gone, and its client got no reply. */
 static bool
-has_lost_unacknowledged(int h, const struct data *kept)
+has_lost_unacknowledged(const struct takeover *t, const struct data *kept)
 {
 	int n = 0;
 
 	for (uint32_t id = 1; id <= world->n_writes; id++)
-		n += is_unacknowledged(id, h);
+		n += is_unacknowledged(id, t);
 	for (const struct write *w = kept->write; w < kept->write + kept->n; w++)
-		n -= w->id != 0 && is_unacknowledged(w->id, h);
+		n -= w->id != 0 && is_unacknowledged(w->id, t);
 	return n > 0;
 }
 
@@ -348,7 +354,7 @@ ledger_close(void)
 	if (ledger_client_is_served())
 		o->lost = missing_writes(ledger->next.from);
 	for (struct takeover *t = o->takeover; t < o->takeover + o->n_takeovers; t++)
-		t->lost_unacknowledged = has_lost_unacknowledged(t->from, kept);
+		t->lost_unacknowledged = has_lost_unacknowledged(t, kept);
 	write_off(kept);
 	for (uint32_t id = 1; id <= world->n_writes; id++)
 		o->lost_bypassing +=

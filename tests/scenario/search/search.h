@@ -198,6 +198,7 @@ struct takeover {
 	bool source_lost_data;      /* a master had restarted without some writes */
 	/* A write of `from`. It is not in `lost`, but svipd cannot see whether a reply arrives. */
 	bool lost_unacknowledged;
+	uint32_t first_id, last_id; /* of the writes that were sent in this term of `from` */
 };
 
 struct outcome {

@@ -37,3 +37,36 @@ SWEEP_BY(a_snapshot_is_preferred_to_a_newer_aof_only_with_three_kinds_of_disks, 
 	verdict_end(&s, "", true);
 	CHECK(verdict_failures() == 0 && verdict_exceptions(THREE_DISKS) == (at == 0));
 }
+
+static int
+count_false_reports(const struct schedule *s, const struct outcome *o, int epoch)
+{
+	world_record("svipd.B warning: mymaster: the master moved to 10.0.0.12 at epoch %d", epoch);
+	verdict_begin(s);
+	rule_true_history(s, o);
+	verdict_end(s, "", true);
+	return verdict_failures();
+}
+
+/* A is the master twice. In its first or second term, it accepts a write that nobody hears of. */
+SWEEP_BY(a_lost_write_without_a_reply_excuses_only_the_report_of_its_own_takeover, 1, 3, 2)
+{
+	static const struct schedule s = { .hosts = 3 };
+	struct outcome *o;
+
+	CHECK(verdict_init(NULL, false, false));
+	start(.cold = true);
+	o = ledger_open(&s);
+	(void)events_play(&s, o, true);
+	for (int epoch = 1; epoch <= 3; epoch++) {
+		run(12000);
+		if (epoch == at)
+			world->accepted_by[++world->n_writes] = BIT(A);
+		SAYS(svipctl_handover(master(), epoch == 2 ? "to=10.0.0.11" : "to=10.0.0.12"),
+		    SUCCESS);
+	}
+	run(1000);
+	ledger_close();
+	CHECK(count_false_reports(&s, o, at) == 0);
+	CHECK(count_false_reports(&s, o, 4 - at) == 1);
+}
