@@ -118,6 +118,7 @@ readiness_reply_writes(const struct redisReply *r, struct readiness_writes *out)
 		{ "maxclients", &out->maxclients },
 		{ "tcp_port", &out->port },
 		{ "errorstat_NOPERM", &out->denied },
+		{ "errorstat_WRONGPASS", &out->failed_logins },
 		{ "errorstat_MISCONF", &out->refused[REFUSAL_MISCONF] },
 		{ "errorstat_OOM", &out->refused[REFUSAL_OOM] },
 		{ "errorstat_NOREPLICAS", &out->refused[REFUSAL_NOREPLICAS] },
@@ -135,6 +136,9 @@ readiness_reply_writes(const struct redisReply *r, struct readiness_writes *out)
 		out->cannot_pause |= reply_is(name, "redis_version") && is_before_6_2(value);
 		if (reply_is(name, "maxmemory_policy"))
 			svip_clean(value.at, value.len, out->policy, sizeof(out->policy));
+		if (reply_is(name, "master_failover_state"))
+			out->in_failover = reply_is(value, "waiting-for-sync") ||
+			                   reply_is(value, "failover-in-progress");
 		out->aof |= reply_is(name, "aof_enabled") && reply_is(value, "1");
 		out->aof_error |= reply_is(name, "aof_last_write_status") && reply_is(value, "err");
 		for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {

@@ -40,6 +40,9 @@ struct readiness_writes {
 	uint64_t evicted;  /* evicted_keys */
 	uint64_t rejected; /* replicated commands that have failed: unexpected_error_replies */
 	uint64_t denied;   /* commands that an ACL has refused */
+	uint64_t failed_logins;
+	/* Redis' own FAILOVER command is under way: it pauses writes, and refuses REPLICAOF. */
+	bool in_failover;
 	uint64_t clients, maxclients;
 	uint64_t port; /* on which it listens; its TLS port only if it has no other */
 };

@@ -144,6 +144,28 @@ info_tells_of_refused_writes(void **state)
 }
 
 static void
+info_tells_of_a_failover_command_and_of_failed_logins(void **state)
+{
+	static const struct {
+		const char *info;
+		bool in_failover;
+		uint64_t failed_logins;
+	} cases[] = {
+		{ "master_failover_state:waiting-for-sync\r\n", true, 0 },
+		{ "master_failover_state:failover-in-progress\r\n", true, 0 },
+		{ "master_failover_state:no-failover\r\n", false, 0 },
+		{ "errorstat_WRONGPASS:count=7\r\n", false, 7 },
+	};
+	struct readiness_writes w;
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		readiness_reply_writes(text(REDIS_REPLY_STRING, cases[i].info), &w);
+		assert_int_equal(w.in_failover, cases[i].in_failover);
+		assert_int_equal(w.failed_logins, cases[i].failed_logins);
+	}
+}
+
+static void
 info_tells_of_evictions_and_rejected_commands(void **state)
 {
 	struct readiness_writes w;
@@ -225,6 +247,7 @@ main(void)
 		cmocka_unit_test(a_monitor_needs_all_its_numbers),
 		cmocka_unit_test(voters_are_down_or_have_voted),
 		cmocka_unit_test(info_tells_of_refused_writes),
+		cmocka_unit_test(info_tells_of_a_failover_command_and_of_failed_logins),
 		cmocka_unit_test(info_tells_of_evictions_and_rejected_commands),
 		cmocka_unit_test(info_tells_of_the_port_and_the_clients),
 		cmocka_unit_test(words_are_joined_within_the_buffer),
