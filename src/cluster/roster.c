@@ -45,7 +45,6 @@ store_users(struct roster_entry *e, struct user_list *users)
 
 	free(e->users);
 	e->users = users;
-	e->profile.too_many_users = false;
 	for (struct roster_entry *r = e->of->replicas; r != NULL; r = r->next) {
 		if (e == master || e == r)
 			r->profile.missing_users =
@@ -164,14 +163,6 @@ deny(struct roster_entry *e, uint64_t tag)
 	e->denied_until = clock_ms() + RCONN_DENIED_MS;
 }
 
-void
-roster_note_too_many_users(struct roster_entry *e)
-{
-	deny(e, TAG_USERS);
-	store_users(e, NULL);
-	e->profile.too_many_users = true;
-}
-
 static void
 on_setting(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
@@ -181,10 +172,11 @@ on_setting(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 
 	if (reply == NULL)
 		return;
-	if (replication_reply_forbidden(reply))
+	if (replication_reply_forbidden(reply) || reply_is_too_large(reply))
 		deny(e, tag);
 	if (tag == TAG_USERS) {
 		store_users(e, user_list_read(reply));
+		e->profile.too_many_users = reply_is_too_large(reply);
 		return;
 	}
 	length = config_reply_text(reply, value, tag == TAG_MASTERAUTH ? 0 : sizeof(value));
@@ -268,8 +260,8 @@ roster_ask(struct roster_entry *e, bool local, rconn_answer *on_info, uint64_t i
 			(void)rconn_command(e->probe.conn, RCONN_WORDS("CONFIG", "GET", names[tag]),
 			    on_setting, (uint64_t)tag);
 	}
-	(void)rconn_command(e->probe.conn, RCONN_WORDS("INFO"), on_info, info_tag);
-	/* This comes last, because a reply that is too large ends the connection. */
+	(void)info_query_queue(e->probe.conn, &e->style, SECTIONS_ALL, on_info, info_tag);
+	/* This comes last, so that a long list does not delay the INFO. */
 	if ((settings >> TAG_USERS & 1) != 0)
 		(void)rconn_command(
 		    e->probe.conn, RCONN_WORDS("ACL", "USERS"), on_setting, TAG_USERS);

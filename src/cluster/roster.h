@@ -8,6 +8,7 @@
 #ifndef CLUSTER_ROSTER_H
 #define CLUSTER_ROSTER_H
 
+#include "redis/info_query.h"
 #include "redis/probe.h"
 #include "replica.h"
 
@@ -22,6 +23,7 @@ struct roster_entry {
 	struct roster_entry *next;
 	struct roster *of;
 	struct probe probe; /* its ctx is this entry */
+	struct info_style style;
 	struct query asked;
 	bool surveyed;     /* a replica that the present survey needs */
 	bool acknowledges; /* as its master last listed it */
@@ -82,9 +84,6 @@ bool roster_has_rejected(const struct roster *, const struct replication_info *)
  * server has lately denied. `local`: the server is this node's own.
  */
 void roster_ask(struct roster_entry *, bool local, rconn_answer *on_info, uint64_t tag);
-
-/* Call it when the reply to ACL USERS was too large. That query is then rarely repeated. */
-void roster_note_too_many_users(struct roster_entry *);
 
 /* Returns what the master was set up to keep when it was last surveyed. */
 enum durability roster_master_durability(const struct roster *);

@@ -38,6 +38,7 @@ struct surveyor {
 		struct query asked[QUESTIONS];
 		int listed; /* number of replicas, including dead and unreadable entries */
 		struct readiness_voters voters;
+		bool too_many_voters; /* their list was too large to read */
 		struct survey_sentinel facts;
 	} sentinel[SVIP_SENTINELS_MAX];
 };

@@ -117,7 +117,9 @@ handover_sentinel(struct handover *h, const struct handover_facts *f)
 		return NULL;
 	}
 	if (s->refusal[0] != '\0')
-		handover_fail(h, "check sentinel-user and its permissions: svipd.conf(5)",
+		handover_fail(h,
+		    s->too_many ? "use fewer replicas"
+		                : "check sentinel-user and its permissions: svipd.conf(5)",
 		    "SENTINEL REPLICAS: %s", s->refusal);
 	else if (s->answered && s->no_quorum[0] != '\0')
 		handover_fail(h,

@@ -374,14 +374,10 @@ static const char *
 next_for_info(const struct survey *f, const struct svip_host *host, const struct profile *profile,
     const char *usual)
 {
-	const char *cli;
-
 	if (profile == NULL || !profile->too_long)
 		return usual;
-	cli = markup_cli(f->set, f->auth, host->name, host->port);
-	return text_of(
-	    "«%s INFO» shows which section is so long; if it is Errorstats: «%s CONFIG RESETSTAT»",
-	    cli, cli);
+	return text_of("«%s INFO» shows which section is so long",
+	    markup_cli(f->set, f->auth, host->name, host->port));
 }
 
 bool

@@ -9,6 +9,7 @@
 #include "os/log.h"
 #include "wire/hiredis_codec.h"
 #include "wire/replication_reply.h"
+#include "wire/resp_frame.h"
 #include "wire/resp_reader.h"
 #include "wire/sentinel_reply.h"
 
@@ -67,6 +68,8 @@ struct rconn {
 	char text[RCONN_TEXT_MAX];
 	svip_ms connect_by, command_ms; /* the deadline for connecting; the timeout of a command */
 	struct resp_reader reader;
+	struct resp_frame frame;
+	const char *skipping;          /* why the present reply is too large; NULL if it is not */
 	struct command *first, **last; /* the queue of commands, oldest first */
 	struct command *unsent;        /* the first command not completely written, or NULL */
 	int n;
@@ -632,27 +635,70 @@ one_reply(struct rconn *c, const struct redisReply *reply)
 		answer_first(c, reply);
 }
 
+static bool
+start_reader(struct rconn *c)
+{
+	resp_reader_fini(&c->reader);
+	if (!resp_reader_init(&c->reader))
+		return false;
+	c->reader.discard = replication_reply_is_dead;
+	return true;
+}
+
+/* The bytes belong to one reply. */
 static void
-all_replies(struct rconn *c)
+parse_part(struct rconn *c, const char *bytes, size_t len)
 {
 	struct redisReply *reply;
 	const char *why;
 
-	while (c->state < ENDED) {
-		switch (resp_reader_next(&c->reader, &reply, &why)) {
-		case RESP_REPLY:
-			one_reply(c, reply);
-			resp_free(reply);
-			break;
-		case RESP_MORE:
-			return;
-		case RESP_TOO_LARGE:
-			end(c, RCONN_TOO_LARGE, why);
-			return;
-		case RESP_PROTOCOL:
-			end(c, RCONN_PROTOCOL, why);
-			return;
-		}
+	if (!resp_reader_feed(&c->reader, bytes, len)) {
+		end(c, RCONN_SYSTEM, "no memory for a reply");
+		return;
+	}
+	switch (resp_reader_next(&c->reader, &reply, &why)) {
+	case RESP_REPLY:
+		one_reply(c, reply);
+		resp_free(reply);
+		break;
+	case RESP_MORE:
+		break;
+	case RESP_TOO_LARGE:
+		c->skipping = why;
+		if (!start_reader(c))
+			end(c, RCONN_SYSTEM, "no memory for a reply");
+		break;
+	case RESP_PROTOCOL:
+		end(c, RCONN_PROTOCOL, why);
+		break;
+	}
+}
+
+static void
+answer_skipped(struct rconn *c)
+{
+	char text[RCONN_TEXT_MAX];
+	redisReply error = { .type = REDIS_REPLY_ERROR, .integer = REPLY_SKIPPED, .str = text };
+
+	error.len = strlen(svip_clean(c->skipping, strlen(c->skipping), text, sizeof(text)));
+	c->skipping = NULL;
+	one_reply(c, &error);
+}
+
+static void
+read_replies(struct rconn *c, const char *bytes, size_t len)
+{
+	for (size_t at = 0, n; at < len && c->state < ENDED; at += n) {
+		n = resp_frame_scan(&c->frame, bytes + at, len - at);
+		if (c->skipping == NULL)
+			parse_part(c, bytes + at, n);
+		if (c->skipping == NULL || c->state >= ENDED)
+			continue;
+		/* Only the reply to a command is skipped, because its timeout limits the work. */
+		if (c->frame.absurd || c->n == 0 || c->owner->message != NULL)
+			end(c, RCONN_TOO_LARGE, c->skipping);
+		else if (c->frame.values == 0)
+			answer_skipped(c);
 	}
 }
 
@@ -669,10 +715,8 @@ read_some(struct rconn *c)
 		end_errno(c, (int)-n);
 	else if (n == 0)
 		end(c, RCONN_EOF, "closed by the other side");
-	else if (!resp_reader_feed(&c->reader, bytes, (size_t)n))
-		end(c, RCONN_SYSTEM, "no memory for a reply");
 	else
-		all_replies(c);
+		read_replies(c, bytes, (size_t)n);
 	if (c->had_secret && n > 0)
 		explicit_bzero(bytes, (size_t)n);
 }
@@ -721,11 +765,10 @@ rconn_open(
 		 * polls.
 		 */
 		ev_set_priority(&c->io, 1);
-	if (!resp_reader_init(&c->reader)) {
+	if (!start_reader(c)) {
 		free(c);
 		return NULL;
 	}
-	c->reader.discard = replication_reply_is_dead;
 	rc = tcp_connect(NULL, conf->vrf, &conf->addr, conf->port, 2 * c->command_ms, &c->fd);
 	if (rc == 0 && conf->auth != NULL && conf->auth->tls != NULL) {
 		c->tls = tls_open(conf->auth->tls, c->fd,

@@ -49,7 +49,7 @@ enum rconn_why {
 	 */
 	RCONN_TLS,
 	RCONN_PROTOCOL,  /* the reply is not valid RESP2 */
-	RCONN_TOO_LARGE, /* a reply above the limits */
+	RCONN_TOO_LARGE, /* a reply above the limits that cannot be skipped */
 	RCONN_UNASKED,   /* a reply without a command */
 	RCONN_SYSTEM,    /* a local error, which the error text names */
 };
@@ -59,7 +59,8 @@ const char *rconn_why_word(enum rconn_why); /* "refused", "connect-timeout", …
 /*
  * Receives a command's reply, which is valid only during the call, or NULL if the connection has
  * ended first. `asked` is clock_ms() just before the command's first byte was written, or
- * SVIP_NEVER if it was never sent.
+ * SVIP_NEVER if it was never sent. A reply above the limits is skipped, and an error takes its
+ * place: see reply_is_too_large().
  */
 typedef void rconn_answer(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked);
 

@@ -12,6 +12,7 @@
 #ifndef REDIS_REDIS_SERVER_IN_H
 #define REDIS_REDIS_SERVER_IN_H
 
+#include "info_query.h"
 #include "os/log.h"
 #include "redis_server.h"
 #include "repl_pings.h"
@@ -24,6 +25,7 @@ struct link {
 	struct svip_host host;
 	struct rkeep keep;
 	struct repl_pings pings;
+	struct info_style style;
 	int out;
 	svip_ms role_asked; /* when the last ROLE was sent */
 	unsigned polls;     /* counts the regular polls */
@@ -42,11 +44,10 @@ struct link {
 	bool rewrite_failed;
 	struct reply_upstream upstream; /* from the last reply to ROLE */
 	/*
-	 * The next three fields are reset with each connection, because Redis may have restarted.
+	 * The next two fields are reset with each connection, because Redis may have restarted.
 	 */
 	bool replica;                    /* by the last reply to ROLE */
-	char run_id[REPLICATION_ID_MAX]; /* empty until a plain INFO has been read */
-	bool one_section;                /* INFO takes only one section, as before Redis 7.0 */
+	char run_id[REPLICATION_ID_MAX]; /* empty until INFO server has been read */
 };
 
 struct redis_server {

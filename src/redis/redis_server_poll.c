@@ -13,6 +13,8 @@ enum {
 	AOF_POLLS = 10,
 	/* The most ROLE commands that may be pending on one connection. */
 	ROLES_OUT_MAX = 4,
+	SAMPLE_SECTIONS = SECTION_PERSISTENCE | SECTION_REPLICATION | SECTION_KEYSPACE,
+	FULL_SECTIONS = SAMPLE_SECTIONS | SECTION_SERVER | SECTION_STATS,
 };
 
 /* ---- ROLE ---- */
@@ -167,35 +169,18 @@ on_info_for_config(void *ctx, uint64_t tag, const struct redisReply *reply, svip
 		on_info(ctx, tag, reply, asked);
 }
 
-static void
-on_sample(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
-{
-	struct link *l = ((struct rkeep *)ctx)->ctx;
-
-	if (reply != NULL && reply->type == REDIS_REPLY_ERROR &&
-	    strncmp(reply->str, "ERR", 3) == 0) {
-		l->one_section = true;
-		if (rconn_ask(l->keep.conn, RCONN_WORDS("INFO"), on_info, tag) == 0)
-			return;
-	}
-	on_info(ctx, tag, reply, asked);
-}
-
 /*
  * Sends the INFO of a sample. If the regular ROLE is nearly due, it goes into the same write, so
  * that a master which is sampled needs no poll of its own.
  */
 static int
-sample(struct link *l, redis_server_told *told)
+sample(struct link *l, bool full, redis_server_told *told)
 {
 	struct rconn *conn = l->keep.conn;
-	int rc =
-	    l->run_id[0] == '\0' || l->one_section
-	        ? rconn_command(conn, RCONN_WORDS("INFO"), on_info, (uintptr_t)told)
-	        : rconn_command(conn, RCONN_WORDS("INFO", "persistence", "replication", "keyspace"),
-	              on_sample, (uintptr_t)told);
+	unsigned sections = full || l->run_id[0] == '\0' ? FULL_SECTIONS : SAMPLE_SECTIONS;
+	int rc = info_query_queue(conn, &l->style, sections, on_info, (uintptr_t)told);
 
-	if (rc == 0)
+	if (rc == 0 && !full)
 		redis_server_poll_role(l, l->set->conf->lease_ms * 7 / 20, clock_ms());
 	rconn_flush(conn);
 	return rc;
@@ -208,10 +193,8 @@ redis_server_info(
 	struct link *l = &set->link[instance];
 	struct rconn *conn = l->keep.conn;
 
-	if (what == INFO_SAMPLE)
-		return sample(l, told);
-	if (what == INFO_ALL)
-		return rconn_ask(conn, RCONN_WORDS("INFO"), on_info, (uintptr_t)told);
+	if (what == INFO_SAMPLE || what == INFO_ALL)
+		return sample(l, what == INFO_ALL, told);
 	return rconn_ask(conn, RCONN_WORDS("INFO", "replication"),
 	    what == INFO_CONFIG ? on_info_for_config : on_info, (uintptr_t)told);
 }

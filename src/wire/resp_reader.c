@@ -141,8 +141,8 @@ create_array(const redisReadTask *task, codec_count elements)
 		depth++;
 	if (!filtered) /* next_entry() counts a filtered array's entries */
 		r->elements += n;
-	r->too_large =
-	    depth > RESP_DEPTH_MAX || n > RESP_LIST_MAX || r->elements > RESP_ELEMENTS_MAX;
+	r->too_deep = depth > RESP_DEPTH_MAX;
+	r->too_large = r->too_deep || n > RESP_LIST_MAX || r->elements > RESP_ELEMENTS_MAX;
 	if (n > RESP_ELEMENTS_MAX)
 		n = RESP_ELEMENTS_MAX;
 	if (!r->too_large && n > 0)
@@ -241,6 +241,10 @@ resp_reader_next(struct resp_reader *r, struct redisReply **reply, const char **
 	void *got = NULL;
 
 	if (redisReaderGetReply(r->reader, &got) != REDIS_OK) {
+		if (r->too_deep) {
+			*why = "a reply has too many levels of arrays";
+			return RESP_PROTOCOL;
+		}
 		*why = r->too_large ? "a reply exceeds svipd's limit of 4096 elements"
 		                    : r->reader->errstr;
 		return r->too_large ? RESP_TOO_LARGE : RESP_PROTOCOL;

@@ -29,7 +29,7 @@ struct resp_reader {
 	size_t bytes;             /* bytes fed so far for the incomplete reply */
 	size_t elements;          /* array elements of that reply so far */
 	struct resp_piece *piece; /* the memory chunk that is being filled */
-	bool too_large;
+	bool too_large, too_deep;
 
 	/*
 	 * Optional filter for the first array of a reply that has more than RESP_LIST_KEPT entries.
@@ -59,8 +59,8 @@ void resp_reader_fini(struct resp_reader *);
 bool resp_reader_feed(struct resp_reader *, const char *bytes, size_t len);
 
 /*
- * Takes the next complete reply. With RESP_TOO_LARGE or RESP_PROTOCOL it sets *why, which is valid
- * until resp_reader_fini().
+ * Takes the next complete reply. With RESP_TOO_LARGE or RESP_PROTOCOL it sets *why: to a constant
+ * for the former, and otherwise to a text that is valid until resp_reader_fini().
  */
 enum resp_result resp_reader_next(struct resp_reader *, struct redisReply **, const char **why);
 

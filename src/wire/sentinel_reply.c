@@ -42,6 +42,19 @@ reply_fault_word(enum reply_fault fault)
 	return words[fault];
 }
 
+bool
+reply_is_error(const struct redisReply *r, const char *code)
+{
+	return r != NULL && r->type == REDIS_REPLY_ERROR &&
+	       reply_begins((struct span){ r->str, r->len }, code);
+}
+
+bool
+reply_is_too_large(const struct redisReply *r)
+{
+	return r != NULL && r->type == REDIS_REPLY_ERROR && r->integer == REPLY_SKIPPED;
+}
+
 enum reply_fault
 reply_error_fault(const struct redisReply *error)
 {
@@ -187,7 +200,10 @@ sentinel_reply_role(const struct redisReply *r, bool *master)
 	enum reply_fault fault = reply_array_fault(r, 1);
 	struct span role;
 
-	*master = false;
+	/* A master lists all its replicas here. The reply of a replica has five elements. */
+	*master = reply_is_too_large(r);
+	if (*master)
+		return REPLY_FINE;
 	if (fault != REPLY_FINE)
 		return fault;
 	if (!reply_span(r->element[0], &role))

@@ -31,6 +31,14 @@ enum reply_fault {
 	REPLY_FAULTS          /* the number of values above */
 };
 
+/* Returns true if the reply, which may be NULL, is an error that begins with this code. */
+bool reply_is_error(const struct redisReply *, const char *code);
+
+/* An error with this `integer` stands for a reply that was skipped. No server can send one. */
+enum { REPLY_SKIPPED = 1 };
+/* Returns true for such an error. The reply may be NULL. */
+bool reply_is_too_large(const struct redisReply *);
+
 /* Returns the fault's name, such as "unknown-master". */
 const char *reply_fault_word(enum reply_fault);
 

@@ -10,6 +10,7 @@
 #include "wire/hiredis_codec.h"
 #include "wire/readiness_reply.h"
 #include "wire/replication_reply.h"
+#include "wire/resp_frame.h"
 #include "wire/resp_reader.h"
 #include "wire/sentinel_reply.h"
 
@@ -239,6 +240,22 @@ read_replies(struct resp_reader *r)
 	}
 }
 
+/* Replies end at the same places, however the stream is cut into pieces. */
+static void
+check_frames(const char *bytes, size_t len)
+{
+	struct resp_frame whole = { 0 }, bytewise = { 0 };
+
+	for (size_t at = 0, n; at < len; at += n) {
+		n = resp_frame_scan(&whole, bytes + at, len - at);
+		MUST(n > 0 && n <= len - at);
+		for (size_t i = 0; i < n; i++) {
+			MUST(resp_frame_scan(&bytewise, bytes + at + i, 1) == 1);
+			MUST((bytewise.values == 0) == (i == n - 1 && whole.values == 0));
+		}
+	}
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *in, size_t len)
 {
@@ -251,6 +268,7 @@ LLVMFuzzerTestOneInput(const uint8_t *in, size_t len)
 	MUST(resp_reader_init(&r));
 	r.discard = replication_reply_is_dead;
 	check_reply(NULL);
+	check_frames((const char *)in + 1, len - 1);
 	while (at < len) {
 		size_t n = len - at < piece ? len - at : piece;
 

@@ -87,7 +87,7 @@ STORY(a_reload_disturbs_nothing)
 		reconfigure(h, false, "auto-failover-after = \"3s\"");
 	run(5000);
 	hands_off();
-	never("error");
+	never("error[!s]"); /* INFO has a section errorstats */
 	CHECK(longest_outage() <= TICK_MS + 1);
 }
 

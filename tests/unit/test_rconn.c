@@ -22,6 +22,7 @@
 #include "os/clock.h"
 #include "redis/rconn.h"
 #include "wire/hiredis_codec.h"
+#include "wire/sentinel_reply.h"
 
 /* test_rconn_tls.c has other ones, and so all of this over TLS. */
 #ifndef OVER_TLS
@@ -286,7 +287,7 @@ struct client {
 	pid_t server;
 	enum deed at_up, at_answer, at_message, at_down;
 	svip_ms connect_ms; /* 0: LONG_MS */
-	int ups, answers, nulls, messages, downs;
+	int ups, answers, nulls, skipped, messages, downs;
 	int enough; /* answers after which the loop ends; 0: any number */
 	int enough_messages;
 	enum rconn_why why;
@@ -310,6 +311,7 @@ on_answer(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 	c->next_tag++;
 	c->answers++;
 	c->nulls += reply == NULL;
+	c->skipped += reply_is_too_large(reply);
 	c->asked = asked;
 	if (reply != NULL)
 		c->last_type = reply->type;
@@ -642,6 +644,51 @@ a_broken_pipe_is_told_once_and_without_a_signal(void **state)
 	client_close(&c);
 }
 
+static const struct large_reply {
+	const char *head, *part;
+	int parts;
+	const char *tail;
+} * large;
+
+/* The end of the large reply arrives together with the next reply. */
+static void
+serve_large(int fd)
+{
+	char tail[64];
+
+	hear(fd);
+	say_text(fd, large->head);
+	for (int i = 0; i < large->parts; i++)
+		say_text(fd, large->part);
+	snprintf(tail, sizeof(tail), "%s+PONG\r\n", large->tail);
+	say_text(fd, tail);
+	serve_silence(fd);
+}
+
+static void
+a_large_reply_fails_only_its_own_command(void **state)
+{
+	static const char lines[] = "*2\r\n$5\r\n:1\r\n+it only looks like RESP, in a string\r";
+	static const struct large_reply cases[] = {
+		{ "$400000\r\n", lines, 8000, "\r\n" },
+		{ "*2\r\n*1\r\n$400000\r\n", lines, 8000, "\r\n$-1\r\n" },
+		{ "*5000\r\n", "*4\r\n*-1\r\n:-7\r\n*0\r\n$0\r\n\r\n", 5000, "" },
+		{ "*70000\r\n", ":1\r\n:2\r\n:3\r\n:4\r\n:5\r\n", 14000, "" },
+	};
+
+	_Static_assert(sizeof(lines) - 1 == 50, "the lengths above");
+	for (large = cases; large < cases + sizeof(cases) / sizeof(cases[0]); large++) {
+		struct client c = { .at_up = DO_FILL, .enough = 2 };
+
+		start(&c, serve_large, NULL, LONG_MS, &plain_owner);
+		client_run(&c);
+		assert_int_equal(c.downs, 0);
+		assert_int_equal(c.skipped, 1);
+		assert_int_equal(c.last_type, REDIS_REPLY_STATUS);
+		client_close(&c);
+	}
+}
+
 static void
 an_odd_array_answers_the_pending_command(void **state)
 {
@@ -869,6 +916,7 @@ main(void)
 		cmocka_unit_test(odd_servers_end_the_connection_with_a_word),
 		cmocka_unit_test(a_broken_pipe_is_told_once_and_without_a_signal),
 		cmocka_unit_test(an_odd_array_answers_the_pending_command),
+		cmocka_unit_test(a_large_reply_fails_only_its_own_command),
 		cmocka_unit_test(a_message_to_no_subscriber_is_unasked),
 		cmocka_unit_test(a_slow_answer_is_put_together),
 		cmocka_unit_test(an_older_answer_ends_no_wait_and_is_not_lost),

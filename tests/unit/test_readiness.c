@@ -151,7 +151,7 @@ an_info_that_is_too_long_is_not_blamed_on_the_network(void **state)
 		assert_non_null(strstr(all.aspect[READINESS_REPLICAS].text, too_long.error));
 		assert_non_null(strstr(
 		    all.aspect[READINESS_REPLICAS].advice, of_master ? "10.0.0.11" : "10.0.0.12"));
-		assert_non_null(strstr(all.aspect[READINESS_REPLICAS].advice, "CONFIG RESETSTAT"));
+		assert_non_null(strstr(all.aspect[READINESS_REPLICAS].advice, "which section"));
 	}
 }
 

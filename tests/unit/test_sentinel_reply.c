@@ -599,6 +599,20 @@ deep_nests_and_long_replies_are_refused(void **state)
 	free(bytes);
 }
 
+static void
+only_a_master_has_a_role_that_is_too_large(void **state)
+{
+	char text[] = "a reply exceeds";
+	redisReply error = { .type = REDIS_REPLY_ERROR, .str = text, .len = sizeof(text) - 1 };
+	bool master;
+
+	assert_int_equal(sentinel_reply_role(&error, &master), REPLY_ERROR);
+	assert_false(master);
+	error.integer = REPLY_SKIPPED;
+	assert_int_equal(sentinel_reply_role(&error, &master), REPLY_FINE);
+	assert_true(master);
+}
+
 /* ---- whatever comes ---- */
 
 static void
@@ -750,6 +764,7 @@ main(void)
 		cmocka_unit_test(every_fault_has_its_own_word),
 		cmocka_unit_test(a_header_alone_never_costs_memory),
 		cmocka_unit_test(deep_nests_and_long_replies_are_refused),
+		cmocka_unit_test(only_a_master_has_a_role_that_is_too_large),
 		cmocka_unit_test(mutated_replies_do_no_harm),
 		cmocka_unit_test(the_age_of_the_role_is_optional),
 		cmocka_unit_test(the_ages_of_a_master_that_died_weeks_ago_are_read),
