@@ -176,6 +176,8 @@ const char *conf_place(const struct conf_loader *, struct conf_at from, struct c
  * returns NULL.
  */
 const char *conf_access_fault(const struct conf_loader *, const char *path, int mode);
+/* Returns true if advice may change the owner or mode of this file (util/own_file.h). */
+bool conf_access_may_change(const struct conf_loader *, const char *path, const struct stat *);
 
 /* ---- files (conf_file.c) ---- */
 

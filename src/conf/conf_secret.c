@@ -13,6 +13,7 @@
 
 #include "conf_in.h"
 #include "net/tls.h"
+#include "util/own_file.h"
 
 enum { KEY_FILE_MAX = 4096 };
 
@@ -118,16 +119,26 @@ user_reads(const struct conf_loader *l, const struct stat *st)
 	return geteuid() != 0 || (st->st_mode & may) != 0;
 }
 
+static const char *
+name_service_user(const struct conf_loader *l)
+{
+	return conf_has_service_user(l->set) ? l->set->user : "svipd";
+}
+
 /* Returns the warning about a file for which user_reads() is false. */
 static const char *
-explain_unreadable(const struct conf_loader *l, const char *file)
+explain_unreadable(const struct conf_loader *l, const char *file, bool may_change)
 {
-	bool exists = conf_has_service_user(l->set);
+	const char *user = name_service_user(l), *first = "";
 
+	if (!conf_has_service_user(l->set))
+		first = may_change ? "create the user svipd, and then run: "
+		                   : "create the user svipd; ";
 	return text_of(
-	    "can't be read by svipd's own user, so a reload will be refused, and systemd can't start svipd: %schown %s %s",
-	    exists ? "" : "create the user svipd, and then run: ", exists ? l->set->user : "svipd",
-	    text_shell(file));
+	    "can't be read by svipd's own user, so a reload will be refused, and systemd can't start svipd: %s%s",
+	    first,
+	    may_change ? text_of("chown %s %s", user, text_shell(file))
+	               : own_file_advise_copy(file, user));
 }
 
 /* Returns why the file's owner or mode is unsafe for a secret, or NULL if they are safe. */
@@ -135,16 +146,19 @@ static const char *
 leaks(struct conf_loader *l, const struct conf_value *v, const struct stat *st)
 {
 	bool group = (st->st_mode & S_IRGRP) != 0;
+	bool may_change = conf_access_may_change(l, v->text, st);
+	const char *copy = may_change ? NULL : own_file_advise_copy(v->text, name_service_user(l));
 
 	if (st->st_uid != 0 && st->st_uid != geteuid() && st->st_uid != l->set->ids.user)
-		return "belongs to another user: chown root";
+		return text_of("belongs to another user: %s", copy ?: "chown root");
 	if ((st->st_mode & (S_IRWXO | S_IWGRP | S_IXGRP)) != 0)
-		return "may be read or written by others: chmod 0640";
+		return text_of("may be read or written by others: %s", copy ?: "chmod 0640");
 	if (group && st->st_gid != 0 && st->st_gid != l->set->ids.group)
-		return "is readable by a group other than svipd's: chgrp or chmod 0600";
+		return text_of(
+		    "is readable by a group other than svipd's: %s", copy ?: "chgrp or chmod 0600");
 	if (!user_reads(l, st))
-		conf_say(
-		    l, CONF_WARNING, v->at, "\"%s\" %s", v->text, explain_unreadable(l, v->text));
+		conf_say(l, CONF_WARNING, v->at, "\"%s\" %s", v->text,
+		    explain_unreadable(l, v->text, may_change));
 	return NULL;
 }
 
@@ -370,7 +384,7 @@ check_readers(struct conf_loader *l)
 	for (int i = 0; i < l->n_files && l->host != NULL; i++) {
 		if (stat(l->file[i].name, &st) == 0 && !user_reads(l, &st))
 			conf_say(l, CONF_WARNING, (struct conf_at){ NULL, i, 0 }, "%s",
-			    explain_unreadable(l, l->file[i].name));
+			    explain_unreadable(l, l->file[i].name, true));
 	}
 }
 

@@ -62,7 +62,7 @@ folder_fault(const char *path, uid_t user)
 	if (st.st_uid != 0 && st.st_uid != user)
 		return "is in a directory that belongs neither to root nor to script-user";
 	if ((st.st_mode & (S_IWGRP | S_IWOTH)) != 0)
-		return "is in a directory that others may write to: chmod go-w the directory";
+		return "is in a directory that others may write to: name a copy in one that only root may write to";
 	return NULL;
 }
 
@@ -127,7 +127,7 @@ script_run_fault(const char *script, uid_t user)
 	if (st.st_uid != 0 && st.st_uid != user)
 		return "belongs neither to root nor to script-user";
 	if ((st.st_mode & (S_IWGRP | S_IWOTH)) != 0)
-		return "may be written by others: chmod go-w";
+		return "may be written by others: chmod go-w, or name a copy if another service writes it";
 	why = folder_fault(real, user);
 	return why != NULL ? why : folder_fault(path, user);
 }

@@ -8,7 +8,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <ifaddrs.h>
+#include <limits.h>
 #include <pwd.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -16,6 +18,7 @@
 
 #include "util/charset.h"
 #include "util/host_address.h"
+#include "util/own_file.h"
 #include "util/text.h"
 
 enum { TLS_FILE_MAX = 1024 * 1024 }; /* CONF_SIZE_MAX */
@@ -82,19 +85,24 @@ static void
 warn_if_exposed(const char *file)
 {
 	const struct passwd *user = getpwnam("svipd") ?: getpwnam("nobody");
+	char real[PATH_MAX];
+	const char *next;
 	struct stat st;
 
 	if (file == NULL || user == NULL || stat(file, &st) == -1)
 		return;
+	next = own_file_is_exclusive(realpath(file, real), &st, user->pw_uid, user->pw_gid)
+	           ? text_of("chmod 0600 %s", text_shell(file))
+	           : own_file_advise_copy(file, "svipd");
 	if (st.st_uid != 0 && st.st_uid != user->pw_uid)
 		generate_complain(file,
-		    "svipd will reject this file, because it belongs to another user: name a copy in svipd.conf (owner svipd, mode 0600)");
+		    text_of("svipd will reject this file, because it belongs to another user: %s",
+		        next));
 	else if ((st.st_mode & (S_IRWXO | S_IWGRP | S_IXGRP)) != 0 ||
 	         ((st.st_mode & S_IRGRP) != 0 && st.st_gid != 0 && st.st_gid != user->pw_gid))
-		generate_complain(file,
-		    text_of(
-		        "svipd will reject this file while others have access to it: chmod 0600 %s",
-		        text_shell(file)));
+		generate_complain(
+		    file, text_of("svipd will reject this file while others have access to it: %s",
+		              next));
 }
 
 void

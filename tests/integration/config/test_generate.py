@@ -409,6 +409,10 @@ def test_a_password_is_never_cut_and_its_file_is_one_that_svipd_accepts(make_clu
         c.write_key(longest, name=file.name).chmod(0o644)
         done = attempt(c, *given)
         assert done.stdout == good.stdout and check_generated(c, done.stdout).returncode == 1
+        assert f"-m 600 {file} COPY" in done.stderr and "chmod" not in done.stderr, "Redis may use a file in that directory"
+        (c.dir / "svipd").mkdir(exist_ok=True)
+        file.symlink_to(file.rename(c.dir / "svipd" / file.name))
+        done = attempt(c, *given)
         subprocess.run(re.search(r"svipd will reject .*: (chmod .*)", done.stderr)[1], shell=True, check=True)
         assert_accepted(c, done)
 

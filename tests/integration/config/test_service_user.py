@@ -80,6 +80,13 @@ class Host:
         done = self.sh(re.search(r"own user.*: ((?:chown|chmod) .*)", text)[1])
         assert done.returncode == 0, done
 
+    def follow_advice_to_copy(self):
+        said = self.test("2>&1").stdout
+        assert not re.search("chown|chmod|chgrp|move it", said), said
+        command, file = re.search(r"(install .* (\S+)) COPY", said).groups()
+        assert self.sh(f"{command} /etc/svipd/copy; sed -i 's|{file}|/etc/svipd/copy|' /etc/svipd/svipd.conf").returncode == 0
+        self.assert_valid()
+
 
 @pytest.fixture
 def host():
@@ -102,6 +109,26 @@ def test_the_file_of_another_service_is_not_taken_from_it(host):
     host.give("client.crt", OTHER_UID, 0o600)
     done = host.test()
     assert done.returncode == 1 and "install -o svipd -m 600 /etc/svipd/client.crt COPY" in done.stderr and "chown" not in done.stderr, done
+
+
+@pytest.mark.parametrize("systemd", [True, False])
+@pytest.mark.parametrize("name", ["client.key", "sentinel.password"])
+@pytest.mark.parametrize("uid, gid, mode, way", [
+    (OTHER_UID, OTHER_UID, 0o600, "named"), (0, OTHER_UID, 0o640, "named"), (0, 0, 0o644, "named"), (0, 0, 0o600, "named"),
+    (0, 0, 0o644, "symbolic link"), (0, 0, 0o644, "hard link"), (0, OTHER_UID, 0o640, "in /etc/svipd")])
+def test_a_secret_that_redis_may_use_is_copied(host, systemd, name, uid, gid, mode, way):
+    host.systemd = systemd
+    host.give(name, uid, mode, gid)
+    own, shared = f"/etc/svipd/{name}", f"/etc/redis/{name}"
+    share = {"named": f"sed -i 's|{own}|{shared}|' /etc/svipd/svipd.conf", "symbolic link": f"ln -s {shared} {own}",
+             "hard link": f"ln {shared} {own}", "in /etc/svipd": f"mv {shared} {own}"}[way]
+    assert host.sh(f"mkdir -m 755 /etc/redis; mv {own} {shared}; {share}").returncode == 0
+    host.follow_advice_to_copy()
+
+
+def test_the_directory_of_another_service_is_neither_opened_nor_emptied(host):
+    host.sh("mkdir -m 700 /etc/redis; mv /etc/svipd/ca.crt /etc/redis; sed -i 's|svipd/ca.crt|redis/ca.crt|' /etc/svipd/svipd.conf")
+    host.follow_advice_to_copy()
 
 
 def test_a_link_into_a_closed_directory_is_named(host):
