@@ -90,21 +90,27 @@ need_answer(struct generate_conn *c, const char *about, redisReply *r)
 	return r;
 }
 
-/* Sends Sentinel's password, and wipes it. */
+/* Sentinel's password. It is wiped at exit, because any step may end the program. */
+static char password[SET_SECRET_MAX];
+
 static void
-log_in(struct found *f, const struct given *g, char password[SET_SECRET_MAX])
+wipe_password(void)
+{
+	explicit_bzero(password, sizeof(password));
+}
+
+static void
+log_in(struct found *f, const struct given *g)
 {
 	redisReply *r = generate_auth(&f->sentinel, g->user, password);
 
-	explicit_bzero(password, SET_SECRET_MAX);
 	freeReplyObject(need_answer(&f->sentinel, text_host(&f->asked), r));
 }
 
 static void
 connect_to_sentinel(struct found *f, const struct given *g)
 {
-	char password[SET_SECRET_MAX];
-
+	atexit(wipe_password);
 	f->tls = (struct generate_tls){ g->ca_file, g->cert_file, g->key_file, g->server_name };
 	if (g->ca_file != NULL)
 		generate_tls_begin(&f->tls, &f->asked);
@@ -114,7 +120,7 @@ connect_to_sentinel(struct found *f, const struct given *g)
 	}
 	generate_open(&f->sentinel, &f->tls, &f->asked);
 	if (g->password_file != NULL)
-		log_in(f, g, password);
+		log_in(f, g);
 }
 
 /*
@@ -125,7 +131,6 @@ static redisReply *
 ask_masters(struct found *f, const struct given *g)
 {
 	redisReply *r = generate_command(&f->sentinel, "SENTINEL MASTERS");
-	char password[SET_SECRET_MAX];
 
 	if (!generate_is_noauth(r) || g->password_file != NULL)
 		return need_answer(&f->sentinel, g->sentinel, r);
@@ -134,7 +139,7 @@ ask_masters(struct found *f, const struct given *g)
 	if (!generate_prompt(text_of("Password of Sentinel %s: ", text_host(&f->asked)), password))
 		generate_fail(g->sentinel,
 		    "requires a password (NOAUTH): put it into a file, and add --sentinel-password-file " SENTINEL_PASSWORD_FILE);
-	log_in(f, g, password);
+	log_in(f, g);
 	f->password_typed = true;
 	return ask(&f->sentinel, g->sentinel, "SENTINEL MASTERS");
 }
@@ -543,6 +548,28 @@ is_routed(const struct found *f)
 	return false;
 }
 
+/* Replaces the given address of the queried Sentinel by the one that the others know. */
+static void
+identify_asked(struct found *f, const struct given *g)
+{
+	const struct generate_access access = {
+		.tls = { g->ca_file, g->cert_file, g->key_file, g->server_name },
+		.user = g->user,
+		.password = f->sentinel.logged_in ? password : NULL,
+	};
+	struct svip_addr a = resolve(f, f->asked.name);
+	struct svip_host known;
+
+	if (f->n_sentinels + f->n_down == 0)
+		return;
+	if (generate_address_find(
+	        &f->sentinel, &access, &f->masters, f->sentinels, f->n_sentinels, &known))
+		f->asked = known;
+	else if (!svip_addr_loopback(&a) && svip_addr_find(&a, f->node, f->n_nodes) == -1)
+		generate_complain(text_host(&f->asked),
+		    "no other Sentinel has confirmed this address: if it is a VIP or a proxy, run the command again with a Sentinel's own address");
+}
+
 /*
  * Adds the Sentinel that was queried, because it lists only the others. A loopback address is
  * replaced by this node's address.
@@ -830,6 +857,8 @@ config_generate(const struct given *g)
 		look_at_master(&f, &given, f.masters.master[i]);
 		f.hosts[i] = f.added;
 	}
+	identify_asked(&f, &given);
+	wipe_password();
 	add_readers_with_other_roles(&f);
 	generate_check_nodes(f.node, f.n_nodes);
 	for (size_t i = 0; i < f.masters.n; i++)

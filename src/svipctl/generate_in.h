@@ -4,6 +4,7 @@
  *
  *   generate          asks a Sentinel what there is, and prints the file
  *   generate_masters  which masters svipd can follow
+ *   generate_address  the address by which the other Sentinels know the queried one
  *   generate_includes whether the local redis.conf survives a failover
  *   generate_login    which masters take which password
  *   generate_tls      which server-name fits all certificates
@@ -194,5 +195,21 @@ void generate_masters_choose(struct generate_masters *, const redisReply *master
 
 /* Returns the start of a command that the user can send to this Sentinel (text_of()). */
 const char *generate_masters_cli(struct generate_conn *sentinel, const struct given *);
+
+/* ---- generate_address.c ---- */
+
+/* How to connect to any Sentinel. */
+struct generate_access {
+	struct generate_tls tls;     /* as the options give it */
+	const char *user, *password; /* each may be NULL */
+};
+
+/*
+ * Asks n other Sentinels for the address of the connected one, and checks that it answers there.
+ * Returns false if that fails; *address is then undefined.
+ */
+bool generate_address_find(struct generate_conn *sentinel, const struct generate_access *,
+    const struct generate_masters *, const struct svip_host *others, int n,
+    struct svip_host *address);
 
 #endif

@@ -78,6 +78,27 @@ def test_a_sentinel_asked_by_loopback_is_written_at_the_address_that_others_use(
     assert lists["sentinels"] == {f"{c.address(n)}:26379" for n in c.sentinels}
 
 
+@pytest.mark.ci
+def test_a_sentinel_asked_at_a_vip_is_written_at_the_address_that_others_use(make_cluster):
+    c = make_cluster()
+    c.wait_sentinels()
+    netns.run(c.hosts["h3"].ns, "ip", "address", "add", "10.77.0.60/32", "dev", "eth0")
+
+    def assert_own_addresses(*options):
+        done = attempt(c, *options, sentinel="10.77.0.60:26379")
+        assert written(done.stdout)[0]["sentinels"] == {f"{c.address(n)}:26379" for n in c.sentinels} and not done.stderr, done
+    assert_own_addresses()
+    login = ("--sentinel-user", "admin", "--sentinel-password-file", c.write_key("hush", name="password"))
+    for name in c.sentinels:
+        with c.redis(name, SENTINEL_PORT) as sentinel:
+            sentinel.call("ACL", "SETUSER", "admin", "on", ">hush", "+@all")
+            if name != "h3":
+                sentinel.call("ACL", "SETUSER", "default", "-sentinel")
+    assert_own_addresses(*login)
+    assert "10.77.0.60:26379: no other Sentinel has confirmed" in attempt(c, sentinel="10.77.0.60:26379").stderr
+    assert attempt(c, sentinel="10.77.0.13:26379").stderr == ""
+
+
 def test_a_host_that_is_no_node_says_that_the_interface_is_a_guess(make_cluster):
     c = make_cluster()
     assert "a guess" in generate(c, "client", "--sentinel", SENTINEL)
