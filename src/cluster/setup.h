@@ -30,6 +30,7 @@ struct setup {
 	/* Indexed like set->node or set->sentinel; may be SETTING_UNKNOWN. */
 	int value[SETUP_KEYS][SVIP_NODES_MAX];
 	char config_file[SET_PATH_MAX]; /* of the local Redis; empty if there is none to check */
+	bool accepts_duplicates;        /* see config_reply_accepts_duplicates() */
 };
 
 static inline const char *

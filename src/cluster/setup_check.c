@@ -52,8 +52,10 @@ on_local_info(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms a
 	const struct reader *r = ((struct probe *)ctx)->ctx;
 	struct setup *s = &ipc_server_snapshot()->setup[r->instance];
 
-	if (reply != NULL && !config_reply_accepts_duplicates(reply))
-		(void)config_reply_file(reply, s->config_file, sizeof(s->config_file));
+	if (reply == NULL)
+		return;
+	s->accepts_duplicates = config_reply_accepts_duplicates(reply);
+	(void)config_reply_file(reply, s->config_file, sizeof(s->config_file));
 }
 
 static void

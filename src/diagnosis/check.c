@@ -509,16 +509,29 @@ check_tell(const struct report *report)
 	said = now;
 }
 
+/* Sentinel may monitor one Redis under two names. */
+static bool
+repeats_redis(const struct report *r, int instance)
+{
+	CORE_EACH(i, r->core) {
+		if (i < instance &&
+		    svip_host_order(&r->slot[i].conf->redis, &r->slot[instance].conf->redis) == 0)
+			return true;
+	}
+	return false;
+}
+
 /* Lists the local servers' configuration files, for svipctl: svipd's user may not read them. */
 static json_t *
-list_redis_files(const struct report *r)
+list_redis_files(const struct report *r, bool before_7)
 {
 	json_t *files = json_array();
 
 	CORE_EACH(i, r->core) {
 		const struct setup *setup = &r->snapshot->setup[i];
 
-		if (setup->id == r->slot[i].conf->id && setup->config_file[0] != '\0')
+		if (setup->id == r->slot[i].conf->id && setup->config_file[0] != '\0' &&
+		    setup->accepts_duplicates == before_7 && !repeats_redis(r, i))
 			json_array_append_new(
 			    files, json_stringn(setup->config_file,
 			               strnlen(setup->config_file, SET_PATH_MAX)));
@@ -535,8 +548,9 @@ check_json(const struct report *report, json_t *diff, bool diff_runs)
 	put_channel(&t, report, diff);
 	put_causes(&t, report);
 	recommended_each(report, add_note, &t);
-	return json_pack("{s:b, s:I, s:s, s:o, s:o}", "running",
+	return json_pack("{s:b, s:I, s:s, s:o, s:o, s:o}", "running",
 	    s->running || diff_runs || report->snapshot->setup_runs, "age_ms",
 	    (json_int_t)(report->now - s->when), "verdict", words[t.worst], "checks", t.rows,
-	    "redis_files", list_redis_files(report));
+	    "redis_files", list_redis_files(report, false), "redis6_files",
+	    list_redis_files(report, true));
 }

@@ -13,6 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <svip/settings.h>
+
 #include "client.h"
 #include "field.h"
 #include "redis_conf.h"
@@ -87,24 +89,31 @@ add_row(json_t *answer, const char *name, const char *detail, const char *remedy
 		json_object_set_new(answer, "verdict", json_string("degraded"));
 }
 
+static void
+add_redis_row(void *answer, enum redis_conf_verdict verdict, const char *text, const char *next)
+{
+	add_row(answer, "redis-include", text, next);
+}
+
 /* Adds a row for each local redis.conf that is not known to survive a failover. */
 static void
 add_redis_files(json_t *answer)
 {
-	enum { ROWS_MAX = 4 }; /* for each verdict, because many servers may include one file */
-	int rows[REDIS_CONF_DUPLICATES + 1] = { 0 };
+	static struct redis_conf_server servers[SVIP_INSTANCES_MAX];
 	const json_t *file;
-	const char *text;
 	size_t i;
+	int n = 0;
 
-	json_array_foreach(json_object_get(answer, "redis_files"), i, file) {
-		enum redis_conf_verdict verdict =
-		    redis_conf_check(json_string_value(file) ?: "", &text);
+	for (int old = 0; old < 2; old++) {
+		const json_t *files = json_object_get(answer, old ? "redis6_files" : "redis_files");
 
-		if (verdict != REDIS_CONF_FINE && rows[verdict]++ < ROWS_MAX)
-			add_row(answer, "redis-include", text,
-			    verdict == REDIS_CONF_DUPLICATES ? REDIS_CONF_NEXT : NULL);
+		json_array_foreach(files, i, file) {
+			if (json_is_string(file) && n < SVIP_INSTANCES_MAX)
+				servers[n++] =
+				    (struct redis_conf_server){ json_string_value(file), old };
+		}
 	}
+	redis_conf_check(servers, n, add_redis_row, answer);
 }
 
 /*

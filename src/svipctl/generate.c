@@ -59,6 +59,7 @@ struct found {
 	bool by_name;           /* Sentinel knows a Redis by a host name */
 	const char *incomplete; /* a master with replicas that were not found, or NULL */
 	struct generate_logins logins;
+	struct generate_includes includes;
 	struct svip_addr node[SVIP_NODES_MAX];
 	bool node_up[SVIP_NODES_MAX];       /* at least one Redis on that node is up */
 	uint16_t node_port[SVIP_NODES_MAX]; /* the port of such a Redis */
@@ -357,13 +358,14 @@ is_port(const char *text)
 
 /* `redis` is the master, or an element of the reply to SENTINEL REPLICAS. */
 static void
-check_includes(struct found *f, const char *name, const redisReply *redis)
+note_local_redis(struct found *f, const char *name, const redisReply *redis)
 {
 	struct svip_addr a;
 
 	if (!is_down(redis) && look_up(f, generate_field(redis, "ip"), &a) == 0 &&
 	    generate_is_local(&a))
-		generate_includes_check(&f->sentinel, name, generate_field(redis, "runid"));
+		generate_includes_add(
+		    &f->includes, &f->sentinel, name, generate_field(redis, "runid"));
 }
 
 static bool
@@ -438,9 +440,9 @@ look_at_master(struct found *f, const struct given *g, const redisReply *master)
 		add_replica(f, g, name, generate_field(r->element[i], "ip"),
 		    atoi(generate_field(r->element[i], "port")), !is_down(r->element[i]),
 		    classify_replica(r->element[i]));
-	check_includes(f, name, master);
+	note_local_redis(f, name, master);
 	for (size_t i = 0; i < r->elements; i++)
-		check_includes(f, name, r->element[i]);
+		note_local_redis(f, name, r->element[i]);
 	unlisted = atol(generate_field(master, "num-slaves")) - (long)r->elements;
 	if (unlisted > 0)
 		add_unlisted(f, g, name, r, unlisted);
@@ -857,6 +859,7 @@ config_generate(const struct given *g)
 		look_at_master(&f, &given, f.masters.master[i]);
 		f.hosts[i] = f.added;
 	}
+	generate_includes_check(&f.includes);
 	identify_asked(&f, &given);
 	wipe_password();
 	add_readers_with_other_roles(&f);

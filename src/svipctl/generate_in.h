@@ -20,6 +20,7 @@
 #include <svip/settings.h>
 
 #include "commands.h"
+#include "redis_conf.h"
 
 /* ---- generate_conn.c ---- */
 
@@ -175,8 +176,19 @@ void generate_login_print_own(
 
 /* ---- generate_includes.c ---- */
 
-/* Checks the files of the local Redis with this run id, which Sentinel lists under this master. */
-void generate_includes_check(struct generate_conn *sentinel, const char *name, const char *run_id);
+/* The Redis servers on this host. */
+struct generate_includes {
+	int n;
+	struct redis_conf_server server[SVIP_INSTANCES_MAX];
+	char path[SVIP_INSTANCES_MAX][SET_PATH_MAX];
+	char run_id[SVIP_INSTANCES_MAX][SVIP_NAME_MAX];
+};
+
+/* Adds the local Redis with this run id, which Sentinel lists under this master. */
+void generate_includes_add(struct generate_includes *, struct generate_conn *sentinel,
+    const char *name, const char *run_id);
+/* Warns of their files that would not survive a failover. */
+void generate_includes_check(const struct generate_includes *);
 
 /* ---- generate_masters.c ---- */
 

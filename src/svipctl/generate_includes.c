@@ -7,7 +7,6 @@
 
 #include <string.h>
 
-#include "redis_conf.h"
 #include "util/text.h"
 #include "wire/config_reply.h"
 
@@ -30,20 +29,39 @@ find_info(const redisReply *cache, const char *run_id)
 }
 
 void
-generate_includes_check(struct generate_conn *sentinel, const char *name, const char *run_id)
+generate_includes_add(struct generate_includes *all, struct generate_conn *sentinel,
+    const char *name, const char *run_id)
 {
-	redisReply *cache = generate_command(sentinel, "SENTINEL INFO-CACHE %s", name);
-	const redisReply *info = find_info(cache, run_id);
-	enum redis_conf_verdict verdict = REDIS_CONF_FINE;
-	char path[SET_PATH_MAX];
-	const char *text = "";
+	redisReply *cache;
+	const redisReply *info;
 
-	if (info != NULL && !config_reply_accepts_duplicates(info) &&
-	    config_reply_file(info, path, sizeof(path)))
-		verdict = redis_conf_check(path, &text);
-	if (verdict >= REDIS_CONF_INCOMPLETE)
-		generate_complain(name, text);
-	if (verdict == REDIS_CONF_DUPLICATES)
-		generate_complain(name, REDIS_CONF_NEXT);
+	/* Sentinel may list one Redis twice. */
+	for (int i = 0; i < all->n; i++) {
+		if (strcmp(all->run_id[i], run_id) == 0)
+			return;
+	}
+	cache = generate_command(sentinel, "SENTINEL INFO-CACHE %s", name);
+	info = find_info(cache, run_id);
+	if (info != NULL && all->n < SVIP_INSTANCES_MAX &&
+	    config_reply_file(info, all->path[all->n], SET_PATH_MAX)) {
+		text_fit(all->run_id[all->n], sizeof(all->run_id[0]), run_id);
+		all->server[all->n].path = all->path[all->n];
+		all->server[all->n++].accepts_duplicates = config_reply_accepts_duplicates(info);
+	}
 	freeReplyObject(cache);
+}
+
+static void
+warn_of_finding(void *ctx, enum redis_conf_verdict verdict, const char *text, const char *next)
+{
+	if (verdict != REDIS_CONF_UNREADABLE)
+		generate_complain("warning", text);
+	if (next != NULL)
+		generate_complain("next", next);
+}
+
+void
+generate_includes_check(const struct generate_includes *all)
+{
+	redis_conf_check(all->server, all->n, warn_of_finding, NULL);
 }

@@ -5,6 +5,7 @@
  */
 #include "redis_conf.h"
 
+#include <assert.h>
 #include <ctype.h>
 #include <errno.h>
 #include <glob.h>
@@ -14,6 +15,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include <svip/settings.h>
+
 #include "util/text.h"
 
 /* Redis names the first file, and each file names the next, so nothing else limits the work. */
@@ -21,13 +24,28 @@ enum { DEPTH_MAX = 16, FILES_MAX = 4096, FILE_BYTES_MAX = 64 << 20 };
 
 #define WILDCARDS "*?["
 
+enum { REPORTS_MAX = 4 }; /* for each verdict, because many servers may include one file */
+
+/* The check of all servers. */
+struct check {
+	int n;
+	/* Their main files, or zeroes. A rewrite replaces a symbolic link, not its target. */
+	struct stat rewritten[SVIP_INSTANCES_MAX];
+	redis_conf_report *report;
+	void *ctx;
+	int reports[REDIS_CONF_VERDICTS];
+};
+
+/* The reading of one main file. */
 struct scan {
+	const struct check *check;
 	char directory[PATH_MAX]; /* Redis' working directory at the present line */
 	bool guessed;             /* no `dir` line with an absolute path has come yet */
 	int depth, files;
+	bool has_role;  /* the main file has had a `replicaof` line */
 	int duplicates; /* lines that CONFIG REWRITE would duplicate */
-	/* Clauses about the first such line, and about the first file that was not read; or "". */
-	char duplicate[TEXT_MAX], unread[TEXT_MAX];
+	/* Clauses about the first finding of each kind, or "". */
+	char duplicate[TEXT_MAX], role[TEXT_MAX], shared[TEXT_MAX], unread[TEXT_MAX];
 };
 
 /* ---- the words of a line, as sdssplitargs() in Redis' sds.c splits them ---- */
@@ -134,6 +152,37 @@ open_file(const char *path, const char **why)
 	return file;
 }
 
+/* Returns the first server that rewrites this file, or -1. */
+static int
+find_rewriter(const struct check *c, const struct stat *st)
+{
+	for (int i = 0; i < c->n; i++) {
+		if (c->rewritten[i].st_ino == st->st_ino && c->rewritten[i].st_dev == st->st_dev)
+			return i;
+	}
+	return -1;
+}
+
+static bool
+is_rewritten(const struct check *c, const char *path)
+{
+	struct stat st;
+
+	return (lstat(path, &st) == 0 && find_rewriter(c, &st) != -1) ||
+	       (stat(path, &st) == 0 && find_rewriter(c, &st) != -1);
+}
+
+/* An included `replicaof no one` is harmless if a rewrite appends its own line, which then wins. */
+static void
+note_role(struct scan *s, const char *path, int number, const char *master)
+{
+	if (s->depth == 0)
+		s->has_role = true;
+	else if (s->role[0] == '\0' && (s->has_role || strcasecmp(master, "no") != 0))
+		text_fit(s->role, sizeof(s->role),
+		    text_of("%s, whose line %d sets replicaof", markup_escape(path), number));
+}
+
 static void scan_include(struct scan *, const char *path);
 
 static void
@@ -151,6 +200,9 @@ scan_line(struct scan *s, const char *path, int number, const char *line)
 		scan_include(s, argument);
 	} else if (strcasecmp(directive, "dir") == 0) {
 		change_directory(s, argument);
+	} else if (strcasecmp(directive, "replicaof") == 0 ||
+	           strcasecmp(directive, "slaveof") == 0) {
+		note_role(s, path, number, argument);
 	} else if (s->depth > 0 && (user || strcasecmp(directive, "loadmodule") == 0)) {
 		if (s->duplicates++ == 0)
 			text_fit(s->duplicate, sizeof(s->duplicate),
@@ -181,6 +233,16 @@ scan_file(struct scan *s, const char *path)
 	return true;
 }
 
+/* The lines of another server's main file belong there, so they are not reported one by one. */
+static void
+scan_included_file(struct scan *s, const char *path)
+{
+	if (is_rewritten(s->check, path))
+		text_fit(s->shared, sizeof(s->shared), markup_escape(path));
+	else
+		(void)scan_file(s, path);
+}
+
 /* A directory that does not exist has no matches. One that cannot be listed may have some. */
 static int
 is_glob_fault(const char *path, int error)
@@ -200,7 +262,7 @@ scan_matches(struct scan *s, const char *pattern)
 	else if (rc != 0 && rc != GLOB_NOMATCH)
 		note_unread(s, pattern, "its directory cannot be listed");
 	for (size_t i = 0; rc == 0 && i < found.gl_pathc; i++)
-		(void)scan_file(s, found.gl_pathv[i]);
+		scan_included_file(s, found.gl_pathv[i]);
 	globfree(&found);
 }
 
@@ -214,65 +276,153 @@ scan_include(struct scan *s, const char *path)
 	if (strpbrk(path, WILDCARDS) != NULL)
 		scan_matches(s, path);
 	else
-		(void)scan_file(s, full);
+		scan_included_file(s, full);
 	s->depth--;
 }
 
 /* ---- the verdict ---- */
 
 /* Assumes that Redis has started in the directory that the first `length` bytes of `path` name. */
-static enum redis_conf_verdict
-scan_from(struct scan *s, const char *path, int length)
+static bool
+scan_from(struct scan *s, const struct check *c, const char *path, int length)
 {
-	*s = (struct scan){ .guessed = true };
+	*s = (struct scan){ .check = c, .guessed = true };
 	snprintf(s->directory, sizeof(s->directory), "%.*s", length, path);
-	if (!scan_file(s, path))
-		return REDIS_CONF_UNREADABLE;
-	if (s->duplicates > 0)
-		return REDIS_CONF_DUPLICATES;
-	return s->unread[0] != '\0' ? REDIS_CONF_INCOMPLETE : REDIS_CONF_FINE;
+	return scan_file(s, path);
 }
 
-static const char *
-describe_verdict(const struct scan *s, const char *path, enum redis_conf_verdict verdict)
+static int
+measure_directory(const char *path)
 {
-	switch (verdict) {
-	case REDIS_CONF_FINE:
-		break;
-	case REDIS_CONF_UNREADABLE:
-		return text_of("not checked for included user and loadmodule lines: %s", s->unread);
-	case REDIS_CONF_INCOMPLETE:
-		return text_of(
-		    "%s includes a file that was not checked for user and loadmodule lines: %s",
-		    markup_escape(path), s->unread);
-	case REDIS_CONF_DUPLICATES:
-		return text_of(
-		    "%s includes %s%s. A failover or handover repeats such lines in the main file, and Redis then refuses to start",
-		    markup_escape(path), s->duplicate,
-		    s->duplicates > 1 ? text_of(" (the first of %d such lines)", s->duplicates)
-		                      : "");
-	}
-	return "";
+	const char *slash = strrchr(path, '/');
+
+	return slash != NULL ? (int)(slash - path) : 0;
+}
+
+static bool
+is_inconclusive(const struct scan *s)
+{
+	return s->unread[0] != '\0' && s->duplicates == 0 && s->role[0] == '\0' &&
+	       s->shared[0] == '\0';
 }
 
 /*
- * Until the first `dir` line, a relative path depends on where Redis was started, which INFO does
- * not say. That is usually beside redis.conf or, under systemd, the root directory.
+ * Returns false if the file cannot be opened. Until the first `dir` line, a relative path depends
+ * on where Redis was started, which INFO does not say. That is usually beside redis.conf or, under
+ * systemd, the root directory.
  */
-enum redis_conf_verdict
-redis_conf_check(const char *path, const char **text)
+static bool
+scan_main_file(struct scan *s, const struct check *c, const char *path)
 {
-	static struct scan beside, in_root;
-	const char *slash = strrchr(path, '/');
-	const struct scan *chosen = &beside;
-	enum redis_conf_verdict verdict =
-	    scan_from(&beside, path, slash != NULL ? (int)(slash - path) : 0);
+	static struct scan in_root;
 
-	if (verdict == REDIS_CONF_INCOMPLETE) {
-		verdict = scan_from(&in_root, path, 0);
-		if (verdict != REDIS_CONF_INCOMPLETE)
-			chosen = &in_root;
+	if (!scan_from(s, c, path, measure_directory(path)))
+		return false;
+	if (is_inconclusive(s) && scan_from(&in_root, c, path, 0) && !is_inconclusive(&in_root))
+		*s = in_root;
+	return true;
+}
+
+static void
+report_finding(struct check *c, enum redis_conf_verdict verdict, const char *text)
+{
+	static const char *const remedies[REDIS_CONF_VERDICTS] = {
+		[REDIS_CONF_DUPLICATES] = "keep all user and loadmodule lines in the main file",
+		[REDIS_CONF_ROLE] = "keep replicaof in the main file",
+		[REDIS_CONF_SHARED] = "give each Redis a main file that no other one reads",
+	};
+	const char *next = NULL;
+
+	if (remedies[verdict] != NULL)
+		next = text_of(
+		    "on every host, %s: follow \"Redis refuses to start after a failover\" in RUNBOOK.md",
+		    remedies[verdict]);
+	if (c->reports[verdict]++ < REPORTS_MAX)
+		c->report(c->ctx, verdict, text, next);
+}
+
+static void
+report_shared(struct check *c, const struct scan *s, const char *path)
+{
+	if (s->shared[0] != '\0')
+		report_finding(c, REDIS_CONF_SHARED,
+		    text_of(
+		        "%s includes %s, the main file of another Redis. A failover or handover adds replicaof and user lines to that. A Redis that includes them copies the wrong master, or refuses to start",
+		        markup_escape(path), s->shared));
+}
+
+static void
+check_server(struct check *c, const struct redis_conf_server *servers, int i)
+{
+	static struct scan s;
+	const char *path = servers[i].path;
+
+	if (!scan_main_file(&s, c, path)) {
+		report_finding(c, REDIS_CONF_UNREADABLE,
+		    text_of("not checked for includes that a failover would break: %s", s.unread));
+		return;
 	}
-	*text = describe_verdict(chosen, path, verdict);
-	return verdict;
+	if (find_rewriter(c, &c->rewritten[i]) != i)
+		report_finding(c, REDIS_CONF_SHARED,
+		    text_of(
+		        "%s is the main file of several Redis servers. A failover or handover of one adds its replicaof line, and the others copy the wrong master after their next start",
+		        markup_escape(path)));
+	report_shared(c, &s, path);
+	if (s.role[0] != '\0')
+		report_finding(c, REDIS_CONF_ROLE,
+		    text_of(
+		        "%s includes %s. A failover or handover changes only the main file, so Redis would restart in its old role",
+		        markup_escape(path), s.role));
+	if (s.duplicates > 0 && !servers[i].accepts_duplicates)
+		report_finding(c, REDIS_CONF_DUPLICATES,
+		    text_of(
+		        "%s includes %s%s. A failover or handover repeats such lines in the main file, and Redis then refuses to start",
+		        markup_escape(path), s.duplicate,
+		        s.duplicates > 1 ? text_of(" (the first of %d such lines)", s.duplicates)
+		                         : ""));
+	else if (s.unread[0] != '\0')
+		report_finding(c, REDIS_CONF_INCOMPLETE,
+		    text_of(
+		        "%s includes a file that was not checked for user, loadmodule and replicaof lines: %s",
+		        markup_escape(path), s.unread));
+}
+
+/* A Redis that svipd does not know may include a server's file, too. Its own is usually nearby. */
+static void
+check_neighbours(struct check *c, const struct redis_conf_server *servers, int i)
+{
+	static struct scan s;
+	const char *path = servers[i].path;
+	int length = measure_directory(path);
+	glob_t found = { 0 };
+	int rc;
+
+	for (int k = 0; k < i; k++) {
+		if (measure_directory(servers[k].path) == length &&
+		    strncmp(servers[k].path, path, (size_t)length) == 0)
+			return;
+	}
+	rc = glob(
+	    text_of("%s/*.conf", escape_wildcards(text_of("%.*s", length, path))), 0, NULL, &found);
+	for (size_t k = 0; rc == 0 && k < found.gl_pathc && k < FILES_MAX; k++) {
+		if (!is_rewritten(c, found.gl_pathv[k]) && scan_main_file(&s, c, found.gl_pathv[k]))
+			report_shared(c, &s, found.gl_pathv[k]);
+	}
+	globfree(&found);
+}
+
+void
+redis_conf_check(
+    const struct redis_conf_server *servers, int n, redis_conf_report *report, void *ctx)
+{
+	static struct check c;
+
+	assert(n <= SVIP_INSTANCES_MAX);
+	c = (struct check){ .n = n, .report = report, .ctx = ctx };
+	for (int i = 0; i < n; i++)
+		(void)lstat(servers[i].path, &c.rewritten[i]);
+	for (int i = 0; i < n; i++) {
+		check_server(&c, servers, i);
+		check_neighbours(&c, servers, i);
+	}
 }

@@ -1,29 +1,42 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Looks in the files that a redis.conf includes for lines that a failover would duplicate.
+ * Predicts whether the local servers' configuration files survive a failover.
  *
- * A change of role ends with CONFIG REWRITE. That writes every ACL user and every module into
- * redis.conf, and leaves the included files as they are. At its next start, Redis finds the user or
- * the module twice, and exits. Redis 7.0, Redis 8.8 and Valkey 9.1 all do so.
+ * A change of role ends with CONFIG REWRITE, which changes a server's main file, and leaves the
+ * included files as they are (rewriteConfig() in Redis' config.c):
+ * - It writes every ACL user and every module. If an included file has one too, Redis 7.0 or later
+ *   finds it twice at its next start, and exits. So does Valkey.
+ * - It records a promotion only by removing `replicaof`. An included one stays in force.
+ * - It adds `replicaof` and `user default`, which then apply to any server that reads this file.
  */
 #ifndef SVIPCTL_REDIS_CONF_H
 #define SVIPCTL_REDIS_CONF_H
 
+#include <stdbool.h>
+
 /* From the least serious to the most. */
 enum redis_conf_verdict {
-	REDIS_CONF_FINE,
 	REDIS_CONF_UNREADABLE, /* the file itself, as when Redis runs in a container */
 	REDIS_CONF_INCOMPLETE, /* an included file cannot be found or read */
 	REDIS_CONF_DUPLICATES, /* an included file has a `user` or `loadmodule` line */
+	REDIS_CONF_ROLE,       /* an included file has a `replicaof` line */
+	REDIS_CONF_SHARED,     /* one server reads the file that another rewrites */
+	REDIS_CONF_VERDICTS,
 };
 
-#define REDIS_CONF_NEXT                                                                            \
-	"on every host, keep all user and loadmodule lines in the main file: follow \"Redis refuses to start after a failover\" in RUNBOOK.md"
+struct redis_conf_server {
+	const char *path;        /* of its main file; absolute */
+	bool accepts_duplicates; /* it is a Redis before 7.0 */
+};
+
+/* `text` is a sentence for the operator. `next` is the remedy, or NULL if a file was not read. */
+typedef void redis_conf_report(
+    void *ctx, enum redis_conf_verdict, const char *text, const char *next);
 
 /*
- * Reads the file at this absolute path, and all that it includes. Unless they are fine, *text is a
- * sentence for the operator, from text_of().
+ * Reads the files of n different servers on this host, all that they include, and the other *.conf
+ * files in their directories. Reports the first few findings of each kind.
  */
-enum redis_conf_verdict redis_conf_check(const char *path, const char **text);
+void redis_conf_check(const struct redis_conf_server *, int n, redis_conf_report *, void *ctx);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The search of a redis.conf's includes for lines that CONFIG REWRITE would duplicate. */
+/* The search of a redis.conf's includes for what CONFIG REWRITE would break. */
 #include "conf_temp.h"
 
 #include "svipctl/redis_conf.h"
@@ -23,18 +23,86 @@ make_directory(const char *name)
 	assert_int_equal(mkdir(temp_path(name), 0755), 0);
 }
 
-static void
-expect_verdict(const char *redis_conf, enum redis_conf_verdict expected, const char *part)
-{
-	char *wanted = temp_text(part);
-	enum redis_conf_verdict verdict;
-	const char *text;
+enum { FINE = -1 };
 
-	write_file("redis.conf", redis_conf);
-	verdict = redis_conf_check(temp_path("redis.conf"), &text);
-	if (verdict != expected || strstr(text, wanted) == NULL || strstr(text, "secret") != NULL)
-		fail_msg("for:\n%s\nthe verdict is %d: %s", redis_conf, verdict, text);
+/* The most serious finding, and the texts of all. */
+struct findings {
+	int verdict;
+	char text[TEXT_MAX];
+};
+
+static void
+collect_finding(void *ctx, enum redis_conf_verdict verdict, const char *text, const char *next)
+{
+	struct findings *all = ctx;
+
+	assert_int_equal(next != NULL, verdict > REDIS_CONF_INCOMPLETE);
+	if ((int)verdict > all->verdict)
+		all->verdict = (int)verdict;
+	text_fit(all->text, sizeof(all->text), text_of("%s%s\n", all->text, text));
+}
+
+/* Checks the files of one or two servers. `second` may be NULL. */
+static void
+expect_of_servers(
+    const char *first, const char *second, bool before_7, int expected, const char *part)
+{
+	char *wanted = temp_text(part), *one = temp_text(first), *two = temp_text(second ?: "");
+	const struct redis_conf_server servers[] = { { one, before_7 }, { two, before_7 } };
+	struct findings all = { .verdict = FINE };
+
+	redis_conf_check(servers, second != NULL ? 2 : 1, collect_finding, &all);
+	if (all.verdict != expected || strstr(all.text, wanted) == NULL ||
+	    strstr(all.text, "secret") != NULL)
+		fail_msg(
+		    "expected \"%s\", but the verdict is %d: %s", wanted, all.verdict, all.text);
 	free(wanted);
+	free(one);
+	free(two);
+}
+
+static void
+expect_verdict(const char *redis_conf, int expected, const char *part)
+{
+	write_file("redis.conf", redis_conf);
+	expect_of_servers("/DIR/redis.conf", NULL, false, expected, part);
+}
+
+static void
+an_included_role_is_named_whatever_the_version(void **state)
+{
+	write_file("role.conf", USER "SlaveOf 10.0.0.11 6379\n");
+	expect_verdict("include /DIR/role.conf\n", REDIS_CONF_ROLE, "line 2 sets replicaof");
+	expect_verdict("include /DIR/role.conf\n", REDIS_CONF_ROLE, "line 1 defines a user");
+	expect_of_servers("/DIR/redis.conf", NULL, true, REDIS_CONF_ROLE, "line 2");
+	write_file("role.conf", USER);
+	expect_of_servers("/DIR/redis.conf", NULL, true, FINE, "");
+	write_file("role.conf", "replicaof NO ONE\n");
+	expect_verdict("include /DIR/role.conf\nreplicaof a 1\n", FINE, "");
+	expect_verdict("replicaof a 1\ninclude /DIR/role.conf\n", REDIS_CONF_ROLE, "line 1");
+}
+
+static void
+no_server_may_read_the_file_that_another_rewrites(void **state)
+{
+	const char *a = "/DIR/a/redis.conf", *b = "/DIR/b/redis.conf";
+
+	make_directory("a");
+	make_directory("b");
+	write_file("a/common.conf", "maxmemory 1gb\n");
+	write_file("a/redis.conf", "include /DIR/a/common.conf\n");
+	write_file("b/redis.conf", "include /DIR/a/common.conf\n");
+	expect_of_servers(a, b, false, FINE, "");
+	expect_of_servers(a, a, false, REDIS_CONF_SHARED, "main file of several");
+	write_file("b/redis.conf", "include /DIR/a/*.conf\n");
+	expect_of_servers(
+	    b, a, true, REDIS_CONF_SHARED, "b/redis.conf includes /DIR/a/redis.conf,");
+	assert_int_equal(symlink("redis.conf", temp_path("a/link.conf")), 0);
+	write_file("b/redis.conf", "include ../a/link.conf\n");
+	expect_of_servers(a, b, false, REDIS_CONF_SHARED, "link.conf, the main file");
+	expect_of_servers(a, NULL, false, FINE, "");
+	write_file("a/cache.conf", "include /DIR/a/redis.conf\n");
+	expect_of_servers(a, NULL, false, REDIS_CONF_SHARED, "cache.conf includes");
 }
 
 static void
@@ -54,11 +122,9 @@ such_lines_are_fine_in_the_main_file_and_in_comments(void **state)
 	write_file("other.conf",
 	    "#" USER
 	    "  # loadmodule a.so\nmasteruser app\naclfile /etc/users.acl\nusers 1\nuser\n");
-	expect_verdict(
-	    USER "include /DIR/other.conf\n" USER "loadmodule a.so\n", REDIS_CONF_FINE, "");
+	expect_verdict(USER "include /DIR/other.conf\n" USER "loadmodule a.so\n", FINE, "");
 	write_file("users.conf", USER);
-	expect_verdict(
-	    "# include /DIR/users.conf\n\t#include /DIR/users.conf\n", REDIS_CONF_FINE, "");
+	expect_verdict("# include /DIR/users.conf\n\t#include /DIR/users.conf\n", FINE, "");
 }
 
 static void
@@ -83,8 +149,7 @@ nested_includes_and_wildcards_are_followed(void **state)
 	make_directory("conf.d");
 	write_file("conf.d/a.conf", "maxmemory 1gb\n");
 	write_file("conf.d/b.conf.old", USER);
-	expect_verdict(
-	    "include /DIR/conf.d/*.conf\ninclude /DIR/none.d/*.conf\n", REDIS_CONF_FINE, "");
+	expect_verdict("include /DIR/conf.d/*.conf\ninclude /DIR/none.d/*.conf\n", FINE, "");
 	write_file("conf.d/b.conf", "include /DIR/conf.d/[b].conf.ol?\n");
 	expect_verdict("include /DIR/conf.d/*.conf\n", REDIS_CONF_DUPLICATES, "conf.d/b.conf.old,");
 }
@@ -101,8 +166,8 @@ a_relative_path_starts_at_the_last_dir_line(void **state)
 	    REDIS_CONF_DUPLICATES, "/DIR/data[1]/sub/local.conf");
 	expect_verdict(
 	    "dir /DIR/data[1]\ninclude sub/*.conf\n", REDIS_CONF_DUPLICATES, "sub/local");
-	expect_verdict("dir /DIR/data[1]\ninclude *.conf\n", REDIS_CONF_FINE, "");
-	expect_verdict("include local.conf\ndir /DIR/data[1]/sub\n", REDIS_CONF_FINE, "");
+	expect_verdict("dir /DIR/data[1]\ninclude *.conf\n", FINE, "");
+	expect_verdict("include local.conf\ndir /DIR/data[1]/sub\n", FINE, "");
 }
 
 static void
@@ -119,10 +184,8 @@ without_a_dir_line_the_usual_directories_are_tried(void **state)
 static void
 what_cannot_be_read_is_not_called_fine(void **state)
 {
-	const char *text;
-
-	assert_int_equal(redis_conf_check(temp_path("gone.conf"), &text), REDIS_CONF_UNREADABLE);
-	assert_non_null(strstr(text, "gone.conf: No such file"));
+	expect_of_servers(
+	    "/DIR/gone.conf", NULL, false, REDIS_CONF_UNREADABLE, "gone.conf: No such file");
 	assert_int_equal(mkfifo(temp_path("pipe"), 0600), 0);
 	expect_verdict("include /DIR/pipe\n", REDIS_CONF_INCOMPLETE, "not a regular file");
 	assert_int_equal(symlink("circle", temp_path("circle")), 0);
@@ -145,6 +208,8 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(an_included_user_or_module_is_named_with_its_file_and_line),
+		cmocka_unit_test(an_included_role_is_named_whatever_the_version),
+		cmocka_unit_test(no_server_may_read_the_file_that_another_rewrites),
 		cmocka_unit_test(such_lines_are_fine_in_the_main_file_and_in_comments),
 		cmocka_unit_test(case_blanks_and_quotes_are_read_as_redis_reads_them),
 		cmocka_unit_test(nested_includes_and_wildcards_are_followed),

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""The warning of a redis.conf that includes a file with a user, which keeps Redis from starting after a failover."""
+"""The warnings of includes with which Redis does not start, or starts in the wrong role, after a failover."""
 
 import json
 import subprocess
 
 import pytest
-from cluster import program, server
+from cluster import Instance, program, server
 
 
 def generate(c, host):
@@ -64,3 +64,18 @@ def test_generate_and_check_warn_of_an_included_user_until_the_runbook_is_follow
     c.wait_replicas("h1")
     with c.redis("h3") as redis:
         assert "app" in redis.call("ACL", "USERS")
+
+
+@pytest.mark.ci
+def test_an_included_role_and_an_included_main_file_are_warned_of(make_cluster, tmp_path):
+    c = make_cluster(instances=[Instance(), Instance(name="other", port=6380, vips=["10.77.0.51"])])
+    c.wait_sentinels()
+    first, second = (c.hosts["h3"].dir / f"redis-{port}.d/redis.conf" for port in (6379, 6380))
+    assert rows(c, "h3")[1] == [] and generate(c, "h3").stderr == ""
+    role, own_lines = tmp_path / "role.conf", second.read_text()
+    role.write_text("replicaof 10.77.0.11 6380\n")
+    for included, words in ((role, "whose line 1 sets replicaof"), (first, "the main file of another Redis")):
+        second.write_text(f"include {included}\n{own_lines}")
+        warning = f"{second} includes {included}, {words}"
+        verdict, (row,) = rows(c, "h3")
+        assert verdict == "degraded" and warning in row["detail"] and warning in generate(c, "h3").stderr
