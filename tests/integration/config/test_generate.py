@@ -400,7 +400,8 @@ def one_host(make_cluster, **options):
     c.start_redis("h1")
     c.start_sentinel("h1")
     netns.eventually(lambda: c.sentinel_view("h1"), "Sentinel answers")
-    return c
+    with netns.eventually(lambda: c.redis("h1"), "Redis listens"):
+        return c
 
 
 @pytest.mark.ci
