@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Measures the price of waiting for a master that restarts, with both values of expedite-failover side by side. Prints the rows of the
-table in doc/FAILOVER.md: the median outage of three runs."""
+table in MEASUREMENTS.md: the median outage of three runs."""
 
 import multiprocessing
 import statistics

@@ -9,6 +9,7 @@ scenario_stories = \
 	%D%/test_demotion.c \
 	%D%/test_differences.c \
 	%D%/test_durability.c \
+	%D%/test_everyday.c \
 	%D%/test_expedite.c \
 	%D%/test_following.c \
 	%D%/test_forced.c \
@@ -91,6 +92,8 @@ if COVERAGE
 %C%_scenarios_CPPFLAGS += -DSCENARIO_COVERAGE
 endif
 %C%_scenarios_LDADD = libsvipctl.a $(SVIPD_LIBS)
+# This story reads a page of the manual.
+%D%/%-test_everyday.o: DEFS += -DSOURCE_TREE='"$(abs_top_srcdir)"'
 
 check-scenarios: %D%/scenarios$(EXEEXT)
 	%D%/scenarios$(EXEEXT)

@@ -1,0 +1,283 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Plays each row of the table at the top of doc/FAILOVER.md. This file has only the events: what
+ * must follow from them is read from the page.
+ */
+#include "scenario.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+	LAG_MS = 50,        /* of the replicas, so that a failover that can lose writes does */
+	ABSENT_MS = 20000,  /* the page's "for 20 s" */
+	WATCH_MS = 45000,   /* longer than Sentinel's timeout */
+	UNNOTICED_MS = 100, /* a shorter wait counts as none */
+};
+
+/* ---- the events; A is the master ---- */
+
+static void
+hand_over(void)
+{
+	SAYS(svipctl_handover(A, ""), SUCCESS);
+}
+
+static void
+reboot_master(void)
+{
+	shut_down(A);
+	run(ABSENT_MS);
+	power_on(A, AOF);
+}
+
+static void
+restart_svipd(void)
+{
+	leave_svipd(A);
+	expect(1000, "svipd.A exits");
+	run(100);
+	start_svipd(A);
+}
+
+static void
+restart_master(void)
+{
+	restart_redis(A, 3000);
+}
+
+static void
+crash_master(void)
+{
+	crash_redis(A);
+}
+
+static void
+return_with_snapshot(void)
+{
+	for (int h = A; h <= C; h++)
+		persist(h, SNAPSHOT);
+	tell_redis(A, "SAVE");
+	run(15000);
+	crash_redis(A);
+	run(100);
+	start_redis(A, SNAPSHOT, 0);
+}
+
+static void
+hang_master(void)
+{
+	freeze_redis(A, true);
+}
+
+static void
+power_master_off(void)
+{
+	power_off(A);
+}
+
+static void
+cut_briefly(void)
+{
+	isolate(A);
+	cut(A, CLIENTS);
+	run(1000);
+	heal();
+}
+
+static void
+isolate_master(void)
+{
+	isolate(A);
+}
+
+static void
+fill_masters_disk(void)
+{
+	fill_disk(A, true);
+}
+
+static void
+kill_and_restart_svipd(void)
+{
+	kill_svipd(A);
+	run(100); /* RestartSec of the supplied unit */
+	start_svipd(A);
+}
+
+static void
+kill_masters_svipd(void)
+{
+	kill_svipd(A);
+}
+
+static void
+lose_one_standby(void)
+{
+	power_off(C);
+}
+
+static void
+lose_both_standbys(void)
+{
+	power_off(B);
+	power_off(C);
+	run(ABSENT_MS);
+	power_on(B, AOF);
+	power_on(C, AOF);
+}
+
+static void
+lose_sentinels(void)
+{
+	crash_sentinel(B);
+	crash_sentinel(C);
+}
+
+static const struct {
+	const char *name;
+	void (*play)(void);
+} events[] = {
+	{ "You run `svipctl handover`", hand_over },
+	{ "You reboot the host", reboot_master },
+	{ "You restart svipd", restart_svipd },
+	{ "You restart Redis, and it loads for 3 s", restart_master },
+	{ "Redis crashes, and stays down", crash_master },
+	{ "Redis without `appendonly` crashes, and is back at once", return_with_snapshot },
+	{ "Redis hangs", hang_master },
+	{ "The host loses power", power_master_off },
+	{ "Its network fails for 1 s", cut_briefly },
+	{ "It is cut off from the standbys, but not from clients", isolate_master },
+	{ "Its disk is full", fill_masters_disk },
+	{ "svipd is killed, and systemd restarts it", kill_and_restart_svipd },
+	{ "svipd is killed, and stays down", kill_masters_svipd },
+	{ "One standby dies", lose_one_standby },
+	{ "Both standbys are off for 20 s", lose_both_standbys },
+	{ "Two Sentinels stop", lose_sentinels },
+};
+
+enum { EVENTS = sizeof(events) / sizeof(events[0]) };
+
+/* ---- the page ---- */
+
+struct row {
+	char event[200], action[200], wait[200], loss[200], setting[200];
+};
+
+/* Returns a row of the page's first table, which must have one for each event. */
+static struct row
+read_row(int wanted)
+{
+	FILE *page = fopen(SOURCE_TREE "/doc/FAILOVER.md", "re");
+	struct row r = { 0 };
+	char line[1000];
+	int n = -2; /* the heading has two lines */
+
+	CHECK(page != NULL);
+	while (fgets(line, sizeof(line), page) != NULL && (line[0] == '|' || n < 0)) {
+		if (line[0] == '|' && n++ == wanted)
+			CHECK(sscanf(line, "| %199[^|]| %199[^|]| %199[^|]| %199[^|]|%199[^|]",
+			          r.event, r.action, r.wait, r.loss, r.setting) == 5);
+	}
+	fclose(page);
+	CHECK(n == EVENTS);
+	return r;
+}
+
+static bool
+reads_as(const char *cell, const char *words)
+{
+	return strcmp(cell, text("%s ", words)) == 0;
+}
+
+static void
+check_action(const char *cell)
+{
+	bool hands_over = strstr(cell, "Hands over") != NULL;
+	bool moves = hands_over || strstr(cell, "Fails over") != NULL;
+	bool leaves = strstr(cell, "Waits for Sentinel") != NULL;
+	bool releases = strstr(cell, "Releases the VIP") != NULL;
+	char trigger[40];
+
+	CHECK(moves || leaves || releases || strstr(cell, "Keeps the VIP") != NULL);
+	CHECK(count(FAILOVER) == moves);
+	CHECK((master() != A) == (moves || leaves));
+	CHECK((count("host.? takes the VIP") > 0) == (moves || leaves || releases));
+	CHECK((count("the replicas have all acknowledged writes") > 0) == hands_over);
+	if (sscanf(cell, "%*[^`]`%39[^`]", trigger) == 1)
+		CHECK(count(text("trigger=%s:", trigger)) > 0);
+	else
+		never("trigger=");
+}
+
+/* The page rounds, and timers fall differently in each run, so a figure may be off by a sixth. */
+static void
+check_wait(const char *cell)
+{
+	double low, high;
+	int figures = sscanf(cell, "%lf to %lf", &low, &high);
+
+	CHECK(figures >= 1);
+	if (figures == 1)
+		high = low;
+	BETWEEN(
+	    longest_outage(), (int)(low * 1000) * 5 / 6, (int)(high * 1000) * 7 / 6 + UNNOTICED_MS);
+}
+
+static void
+check_loss(const char *cell)
+{
+	int lost_ms = lost_writes() * TICK_MS;
+
+	if (reads_as(cell, "nothing"))
+		BETWEEN(lost_ms, 0, 0);
+	else if (reads_as(cell, "the lag"))
+		BETWEEN(lost_ms, 1, LAG_MS + TICK_MS);
+	else if (reads_as(cell, "about 1 s"))
+		BETWEEN(lost_ms, 500, 1500);
+	else
+		world_fail("the page names an unknown loss: %s", cell);
+}
+
+/* ---- the story ---- */
+
+static void
+set_up_servers(void)
+{
+	for (int h = A; h <= C; h++) {
+		persist(h, AOF);
+		world->redis[h].lag_ms = LAG_MS;
+	}
+}
+
+/* `setting` is a line of svipd.conf, Sentinel's timeout, or empty. */
+static void
+play_event(int event, const char *setting)
+{
+	int down_after_ms = 0;
+	bool of_sentinel = sscanf(setting, "down-after-milliseconds %d", &down_after_ms) == 1;
+
+	start(.before = set_up_servers, .conf = of_sentinel ? "" : setting,
+	    .down_after_ms = down_after_ms);
+	events[event].play();
+	run(WATCH_MS - elapsed());
+	CHECK(holder() == master());
+}
+
+SWEEP_BY(an_everyday_event_goes_as_the_manual_says, 0, EVENTS - 1, 1)
+{
+	struct row row = read_row(at);
+	char setting[200], wait[200];
+
+	CHECK(reads_as(row.event, events[at].name));
+	play_event(at, "");
+	check_wait(row.wait);
+	check_action(row.action);
+	check_loss(row.loss);
+	if (reads_as(row.setting, ""))
+		return;
+	CHECK(sscanf(row.setting, " `%199[^`]`: %199[^,]", setting, wait) == 2);
+	play_event(at, setting);
+	check_wait(wait);
+}
