@@ -15,7 +15,8 @@ from twins import verdict
 from ways import TIMINGS, WAYS
 
 BEGIN, END = "<!-- tests/bench: begin -->", "<!-- tests/bench: end -->"
-HEADLINES = {"power": "the master's host loses power", "reboot": "the master's host reboots", "manager-kill": "svipd or keepalived is killed"}
+HEADLINES = {"power": "the master's host loses power", "reboot": "the master's host reboots",
+             "manager-kill": "svipd or keepalived is killed, and not restarted", "restart-empty": "Redis is down for 3 s, and no replica has the data"}
 PATH = {"svipd": "svipd", "floor": "the floor: an address added, one gratuitous ARP", "keepalived": "keepalived, VRRPv3"}
 
 
@@ -247,7 +248,7 @@ def headline(records):
     short = [scene_runs(records, scene="power", who=who, timing=timing) for timing in ("5s", "3s") for who in ("svipd", "haproxy")]
     if all(short):
         text += ("\nWith a short `down-after-milliseconds`, svipd has little or no lead after a power loss. "
-                 "With a timeout of 5000 ms, clients wait for {} with svipd, and for {} with HAProxy.\n"
+                 "With a timeout of 5000 ms, clients wait for {} with svipd, and for {} behind HAProxy, a proxy that follows the master.\n"
                  "With 3000 ms, they wait for {} with svipd, and for {} with HAProxy.\n").format(*(median_outage(runs) + " s" for runs in short))
     return text
 
