@@ -123,6 +123,24 @@ cause_master_virtual(struct cause *c)
 	           "a virtual address, which must follow the master and can't be its address");
 }
 
+/*
+ * Returns true if the Sentinels that report another run id have read it before svipd's recent start.
+ * That id may then be the local Redis' own, from before a restart that svipd has not seen.
+ */
+static bool
+is_run_id_outdated(const struct cause *c)
+{
+	enum { TWO_INFOS_MS = 21000 };
+
+	for (int k = 0; k < c->core->conf.n_sentinels; k++) {
+		const struct view *v = &c->in->view[k];
+
+		if (v->valid && !v->me && v->asked - c->slot->ping[k].info_ms > c->core->started)
+			return false;
+	}
+	return c->report->now - c->core->started < TWO_INFOS_MS;
+}
+
 /* Reports that a host name that Sentinel uses for a Redis cannot identify a node. */
 bool
 cause_host_name(struct cause *c)
@@ -150,6 +168,11 @@ cause_host_name(struct cause *c)
 		    "%s: Sentinel knows a Redis as %s, which resolves to this host and to another one: this node can't tell by the name whether that is its own",
 		    vip, name);
 	case NAME_OTHER_REDIS:
+		if (is_run_id_outdated(c))
+			return cause_next(c, "wait: each Sentinel reads the run id every 10 s") &&
+			       cause_say(c,
+			           "%s: a Sentinel still reports an earlier run id for %s, as after a restart of Redis together with svipd: this node does not count that Sentinel yet",
+			           vip, name);
 		cause_next(c, "if this lasts longer than 10 s: %s", text_of("%s", c->next));
 		return cause_say(c,
 		    "%s: the master's name, %s, resolves to this host here, but a Sentinel last reached another Redis by that name: this node does not count that Sentinel",

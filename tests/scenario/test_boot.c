@@ -226,3 +226,53 @@ STORY(the_reset_of_a_link_does_not_erase_the_proof_of_a_loss)
 	BETWEEN(lost_writes(), 0, 0);
 	CHECK(healthy() && holder() != B);
 }
+
+static void
+aof_everywhere(void)
+{
+	for (int h = A; h <= C; h++)
+		persist(h, AOF);
+}
+
+/* With an odd `at`, the master's svipd starts after the load. From 2 on, auto-failover is off. */
+SWEEP_BY(at_a_cold_start_the_standbys_wait_for_the_load_and_say_so, 0, 3, 1)
+{
+	start(.before = aof_everywhere, .manual = at >= 2);
+	for (int h = A; h <= C; h++)
+		power_off(h);
+	run(5000);
+	world->host[A].on = true;
+	start_redis(A, AOF, 25000);
+	start_sentinel(A);
+	if (at % 2 == 0)
+		start_svipd(A);
+	power_on(B, AOF);
+	power_on(C, AOF);
+	for (int i = 0; i < 5; i++) {
+		run(4000);
+		SAYS(svipctl_status(B), "Redis on 10.0.0.11 is loading its data");
+		SAYS(svipctl_status(B), "!firewall");
+		SAYS(svipctl_status(B), "!svipctl handover");
+	}
+	run(5100);
+	if (at % 2 == 1)
+		start_svipd(A);
+	run(8000);
+	never(FAILOVER);
+	CHECK(lost_writes() == 0 && healthy() && holder() == A);
+}
+
+STORY(status_does_not_blame_the_host_names_for_a_new_run_id)
+{
+	start(.before = aof_everywhere, .names = true);
+	while (world_ms() - world->sentinel[B].redis[A].refreshed > 100)
+		run(50);
+	world->sentinel[C].redis[A].refreshed = world_ms();
+	power_off(A);
+	run(500);
+	power_on(A, AOF);
+	run(4500);
+	SAYS(svipctl_status(A), "still reports an earlier run id*next: wait");
+	SAYS(svipctl_status(A), "!/etc/hosts");
+	expect(10000, "host.? takes the VIP");
+}
