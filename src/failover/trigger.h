@@ -113,7 +113,10 @@ struct trigger_facts {
 	/* On the other nodes: */
 	struct trigger_probe host, vip; /* probes of the master's own address, and of the VIP */
 	bool master_loading;            /* the master's node says that its Redis is loading */
-	bool vip_seen;                  /* another node says that it reaches the VIP */
+	/* Its Redis answers LOADING, and its svipd is gone or new, so only the peers can act. */
+	bool loads_unattended;
+	svip_ms load_unseen;    /* the last time at which this node saw no such load */
+	bool vip_seen;          /* another node says that it reaches the VIP */
 	bool vip_never_reached; /* this node has never reached the VIP, even while it was held */
 };
 
@@ -144,8 +147,10 @@ struct trigger {
 	svip_ms ready;         /* since when the evidence is complete */
 	svip_ms retry;         /* no attempt before this */
 	enum trigger_failure failure; /* of the last attempt for this fault */
-	svip_ms alive; /* with a dead master: its last sign of life before the fault */
-	svip_ms pong;  /* the master's last answer to any Sentinel's ping */
+	svip_ms alive;       /* with a dead master: its last sign of life before the fault */
+	svip_ms pong;        /* the master's last answer to any Sentinel's ping */
+	bool loading;        /* trigger_facts.loads_unattended */
+	svip_ms before_load; /* the master's last sign of life before such a load */
 	/* Since when a majority of the Sentinels answers, during the present suspicion. */
 	svip_ms quorate;
 	svip_ms due; /* since when Sentinel is about to fail over; SVIP_NEVER: it is not */

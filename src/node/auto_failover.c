@@ -15,6 +15,7 @@
 #include "failover/remote_master.h"
 #include "heartbeat_send.h"
 #include "ipc/node_report.h"
+#include "load_probe.h"
 #include "movers.h"
 #include "net/tcp_probe.h"
 #include "notify.h"
@@ -53,9 +54,10 @@ struct target {
 	bool is_vip;
 };
 
-/* The TCP probes of one instance. The struct is allocated only while a fault is suspected. */
+/* The probes of one instance. The struct is allocated only while a fault is suspected. */
 struct suspect_probes {
 	struct target host, vip;
+	struct load_probe load;
 	svip_ms polled;
 };
 
@@ -103,6 +105,7 @@ unwatch(int instance)
 	            master_of(instance)->probes->vip.probe.running;
 	tcp_probe_stop(&master_of(instance)->probes->host.probe);
 	tcp_probe_stop(&master_of(instance)->probes->vip.probe);
+	load_probe_stop(&master_of(instance)->probes->load, 0);
 	free(master_of(instance)->probes);
 	master_of(instance)->probes = NULL;
 	slot_of(instance)->trigger.failure = FAILURE_NONE;
@@ -136,6 +139,37 @@ host_probe_ms(const struct trigger *t, const struct suspect_probes *w, svip_ms n
 	return min_ms(QUICK_MS + 4 * (svip_ms)d->core.peer[t->node].rtt_us / 1000, PROBE_MS);
 }
 
+/*
+ * Returns true if the svipd that has sampled the master is gone, or has restarted. At a cold start
+ * no holder has been seen, and nobody has samples.
+ */
+static bool
+has_lost_sampler(int instance, const struct trigger *t, svip_ms now)
+{
+	const struct core *c = &context_get()->core;
+
+	if (!t->held || t->node == -1)
+		return false;
+	return now - trigger_exchanged(c, t->node) > TIMING_HEARTBEAT_MS ||
+	       c->peer[t->node].leaving ||
+	       c->peer[t->node].incarnation != slot_of(instance)->readiness.master_incarnation;
+}
+
+static void
+watch_load(int instance, const struct trigger *t, const struct svip_host *host, svip_ms now)
+{
+	struct suspect_probes *w = master_of(instance)->probes;
+	bool is_calm = !w->load.loading && w->vip.found.result == REACH_CONNECTED &&
+	               now - t->suspect > CALM_MS;
+
+	if (w->host.found.result != REACH_CONNECTED)
+		load_probe_stop(&w->load, w->host.found.latest);
+	else if (is_calm || !has_lost_sampler(instance, t, now))
+		load_probe_stop(&w->load, now);
+	else
+		load_probe_poll(&w->load, instance, host, now);
+}
+
 static void
 keep_watch(int instance, const struct trigger *t, svip_ms now)
 {
@@ -156,6 +190,7 @@ keep_watch(int instance, const struct trigger *t, svip_ms now)
 	}
 	if (!t->probe || !master_host(instance, &host, &addr))
 		return;
+	watch_load(instance, t, &host, now);
 	/*
 	 * Probe less often if the VIP keeps answering: a firewall may block the heartbeats
 	 * permanently.
@@ -220,6 +255,8 @@ gather(int instance, const struct master_view *m, struct trigger_facts *f)
 	if (master_of(instance)->probes != NULL) {
 		f->host = master_of(instance)->probes->host.found;
 		f->vip = master_of(instance)->probes->vip.found;
+		f->loads_unattended = master_of(instance)->probes->load.loading;
+		f->load_unseen = master_of(instance)->probes->load.unseen;
 	}
 	f->master_loading =
 	    m->node != -1 &&

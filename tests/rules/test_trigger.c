@@ -74,10 +74,14 @@ TABLE(remote_fault, start, remote_fault(&state, view_of(&core, pings, NOW), &fac
 	ROW(2, "it refuses everybody", lose_redis(AFTER_MS, REACH_REFUSED),
 	    result == TRIGGER_REDIS_DOWN);
 	ROW(2, "it refuses only this node", lose_redis(0, REACH_REFUSED), result == TRIGGER_NONE);
-	ROW(3, "Redis hangs", lose_redis(DOWN_AFTER_MS, REACH_CONNECTED),
+	ROW(3, "Redis has loaded for long enough",
+	    (state.loading = true, state.suspect = NOW - AFTER_MS), result == TRIGGER_REDIS_DOWN);
+	ROW(3, "it has only begun to load", (state.loading = true, state.before_load = NOW - 1),
+	    result == TRIGGER_NONE);
+	ROW(4, "Redis hangs", lose_redis(DOWN_AFTER_MS, REACH_CONNECTED),
 	    result == TRIGGER_MASTER_DOWN);
-	ROW(4, "the VIP and svipd are silent", USUAL, result == TRIGGER_SVIPD_DOWN);
-	ROW(4, "only the VIP is silent", hear_node(0), result == TRIGGER_CANNOT_HOLD);
+	ROW(5, "the VIP and svipd are silent", USUAL, result == TRIGGER_SVIPD_DOWN);
+	ROW(5, "only the VIP is silent", hear_node(0), result == TRIGGER_CANNOT_HOLD);
 }
 
 TABLE(reach_verdict, start,

@@ -78,7 +78,7 @@ reset_and_load(int h, int loading_ms)
 /* A unit that is ordered after Redis starts svipd only then. */
 SWEEP_BY(a_svipd_that_starts_after_a_long_load_checks_the_master, 4000, 24000, 10000)
 {
-	start();
+	start(.conf = "auto-failover-after = 40s");
 	reset_and_load(A, at);
 	run(at + 100);
 	start_svipd(A);
@@ -216,7 +216,7 @@ STORY(a_restart_of_svipd_does_not_pause_an_idle_master_without_replicas)
 /* The load lasts for more than ten timeouts, and the snapshot is from before the last move. */
 STORY(the_reset_of_a_link_does_not_erase_the_proof_of_a_loss)
 {
-	start(.down_after_ms = 5000);
+	start(.down_after_ms = 5000, .conf = "auto-failover-after = 100s");
 	tell_redis(B, "SAVE");
 	SAYS(svipctl_handover(A, "to=10.0.0.12"), SUCCESS);
 	run(12000);
@@ -227,11 +227,83 @@ STORY(the_reset_of_a_link_does_not_erase_the_proof_of_a_loss)
 	CHECK(healthy() && holder() != B);
 }
 
+/* ---- the peers replace a master that loads, because its new svipd has no samples ---- */
+
 static void
 aof_everywhere(void)
 {
 	for (int h = A; h <= C; h++)
 		persist(h, AOF);
+}
+
+/* The sweep varies the time without power, the phase, the disk, the names and svipd's start. */
+SWEEP_BY(clients_do_not_wait_for_the_load_after_a_reset, 0, 11, 1)
+{
+	start(.seed = at, .before = at % 4 < 2 ? aof_everywhere : NULL, .names = at % 5 == 4);
+	run(at * 90);
+	power_off(A);
+	run(50 + at * 170);
+	world->host[A].on = true;
+	start_redis(A, disk_of(A), 12000);
+	start_sentinel(A);
+	run(at % 2 == 0 ? 0 : 12100);
+	start_svipd(A);
+	run(22000 - elapsed());
+	BETWEEN(longest_outage(), 2000, 6500);
+	CHECK(count(FAILOVER) == 1 && lost_writes() == 0 && healthy() && holder() != A);
+}
+
+SWEEP_BY(clients_do_not_wait_for_the_load_after_a_restart_of_both_services, 0, 7, 1)
+{
+	start(.seed = at, .before = aof_everywhere);
+	run(at * 130);
+	(at % 4 < 2 ? leave_svipd : kill_svipd)(A);
+	restart_redis(A, 12000);
+	run(at % 2 == 0 ? 50 : 12100);
+	start_svipd(A);
+	run(22000 - elapsed());
+	BETWEEN(longest_outage(), 0, 7000);
+	CHECK(count(FAILOVER) == 1 && lost_writes() == 0 && healthy() && holder() != A);
+}
+
+/* The replicas are worse, lack a second of writes, or lack many; or the operator wants to wait. */
+SWEEP_BY(the_peers_wait_for_a_loading_master_that_is_worth_it, 0, 7, 1)
+{
+	enum { WORSE, A_SECOND_BEHIND, FAR_BEHIND, PATIENT };
+	int why = at / 2;
+
+	start(.before = why == WORSE ? aof_on_a : aof_everywhere,
+	    .conf = why == PATIENT ? "expedite-failover = 26s" : "");
+	for (int h = B; h <= C && (why == A_SECOND_BEHIND || why == FAR_BEHIND); h++)
+		lock_out(h, true);
+	run(why == FAR_BEHIND ? 6000 : 1000);
+	power_off(A);
+	run(500);
+	world->host[A].on = true;
+	start_redis(A, AOF, 20000);
+	start_sentinel(A);
+	run(at % 2 == 0 ? 0 : 20100);
+	start_svipd(A);
+	run(33000 - elapsed());
+	never(FAILOVER);
+	CHECK(lost_writes() == 0 && healthy() && holder() == A);
+}
+
+/* The samples end with svipd, but a client that bypasses the VIP has written for 8 s more. */
+STORY(the_peers_do_not_judge_a_loading_master_by_samples_from_long_before)
+{
+	start(.before = aof_everywhere);
+	write_directly(A);
+	kill_svipd(A);
+	run(1000);
+	lock_out(B, true);
+	lock_out(C, true);
+	run(8000);
+	crash_redis(A);
+	run(100);
+	start_redis(A, AOF, 10000);
+	run(12000);
+	never(FAILOVER);
 }
 
 /* With an odd `at`, the master's svipd starts after the load. From 2 on, auto-failover is off. */
