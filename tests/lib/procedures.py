@@ -82,12 +82,13 @@ class Host(Server):
         """Types the block twice."""
         return [self.follows(heading, block, **options) for _ in range(2)][-1]
 
-    def type(self, command, says="", status=0, password=REDIS_PASSWORD, own=None):
-        """Types a command of the manual, which must not end the shell. `own` has the replacements for its addresses and placeholders."""
+    def type(self, command, says="", status=0, password=REDIS_PASSWORD, own=None, variables=""):
+        """Types a command of the manual, which must not end the shell. `own` has the replacements for its addresses and placeholders.
+        `variables` has the assignments that the manual asks for beforehand."""
         assert any(" ".join(command.split()) in " ".join(page.split()) for page in PAGES.values()), command
         for theirs, ours in (own or {}).items():
             command = command.replace(theirs, ours)
-        keys = f"{{ {PREAMBLE}\n}} <<<{password}\necho begin\n{command.replace('10.0.0.', '10.77.0.')}\necho exit $?\n"
+        keys = f"{{ {PREAMBLE}\n}} <<<{password}\n{variables}\necho begin\n{command.replace('10.0.0.', '10.77.0.')}\necho exit $?\n"
         shown = self.sh(f"printf %s {shlex.quote(keys)} | env -u R PATH=~/bin:$PATH PS1= PS2= setsid -w bash --norc --noediting -i", timeout=400)
         out = " ".join(shown.partition("begin\n")[2].split()).removesuffix(" exit")
         print(f"{self.name}# {command}\n{out}")
@@ -112,8 +113,8 @@ class Host(Server):
             assert "OK" in self.sh(f"echo {SENTINEL_PASSWORD} | {command}") or command == "sleep 1"
 
 
-def begin(make_cluster, product, redis="appendonly yes\n", **settings):
-    c = make_cluster(kind=Protected, start=False)
+def begin(make_cluster, product, redis="appendonly yes\n", extra=(), **settings):
+    c = make_cluster(kind=Protected, start=False, extra=extra)
     hosts = [c.add(Host(c, name, settings, redis, product)) for name in c.nodes]
     for host in hosts:
         host.type("svipctl wait-ready")

@@ -11,6 +11,7 @@ import subprocess
 import time
 
 import pytest
+from automatic import call, info
 from cluster import REPO
 from netns import eventually, now
 from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, built, debians, needs_systemd, recipes, write
@@ -73,8 +74,11 @@ def follow_the_readme(c, hosts, package):
     return handover
 
 
-@pytest.mark.parametrize("system, package", [("soak/host", "deb/svipd_*.deb"), ("soak/host13", "soak/build13/deb/svipd_*.deb")],
-                         ids=["this-release", "debian13"])
+on_systems = pytest.mark.parametrize("system, package", [("soak/host", "deb/svipd_*.deb"), ("soak/host13", "soak/build13/deb/svipd_*.deb")],
+                                     ids=["this-release", "debian13"])
+
+
+@on_systems
 def test_the_package_from_installation_to_removal(make_cluster, record, system, package):
     c, hosts = debians(make_cluster, system=system)
     handover = follow_the_readme(c, hosts, package)
@@ -136,7 +140,68 @@ def test_the_package_from_installation_to_removal(make_cluster, record, system, 
     for host in hosts.values():
         host.sh(purge)
         assert host.sh("nft list tables; command -v svipd svipctl || :") == ""
+        assert host.systemctl("is-active", "svipd-stop")[1] == "inactive\n"
     writer.wait_writing()
     record("removal: longest pause", writer.outage(since)[0] * 1000)
     with c.redis(holder) as r:
         assert set(writer.missing(r)) == excused and (c.holders(), c.epoch()) == ({holder}, epoch)
+
+
+@on_systems
+def test_a_reset_with_a_long_load_keeps_the_writes_of_the_replicas(make_cluster, record, system, package):
+    """The host is back before anybody fails over. A client that bypasses the VIP writes as soon as Redis lets it."""
+    c, hosts = debians(make_cluster, system=system)
+    follow_the_readme(c, hosts, package)
+    h1 = hosts["h1"]
+    h1.sh("sed '/^cluster/a auto-failover-after = 25s' /etc/svipd/svipd.conf >new.conf; svipctl config apply new.conf; svipctl wait-ready")
+    call(c, "h1", "MSET", *(f"{n:040}" for n in range(2000)))
+    call(c, "h1", "SAVE")
+    h1.sh("printf 'key-load-delay 14000\\nloading-process-events-interval-bytes 1024\\n' >>/etc/redis/redis.conf")  # 14 s in all
+    with c.redis("h1") as r:
+        r.call("SET", "after the snapshot", "x" * 10000)
+        eventually(lambda: r.call("WAIT", 2, 500) == 2, "both replicas have the write")
+    writer = c.writer(rate=20)
+    cut = h1.lose_power()
+    eventually(lambda: h1.boots == 2 and info(c, "h1")["loading"] == "1", "Redis loads", every=0.2, patience=60)
+    h1.sh(f"for n in $(seq 3000); do redis-cli -a {REDIS_PASSWORD} SET direct 1 2>&1 | grep -q LOADING || break; sleep 0.02; done")
+    writer.wait_writing(patience=120)
+    h1.sh("svipctl wait-ready 120", timeout=140)
+    record("longest pause", writer.outage(cut)[0] * 1000)
+    assert [call(c, name, "EXISTS", "after the snapshot") for name in c.nodes] == [1] * 3
+
+
+def test_an_upgrade_that_does_not_restart_svipd_still_orders_the_shutdown(make_cluster):
+    c, hosts = debians(make_cluster)
+    follow_the_readme(c, hosts, "deb/svipd_*.deb")
+    h1 = hosts["h1"]
+    h1.sh("systemctl stop svipd-stop")  # 1.1.0 has no such unit
+    assert "not restarted" in h1.sh("echo nonsense = 1 >>/etc/svipd/svipd.conf; dpkg -i svipd_*.deb")
+    h1.reboot()
+    assert "Stopped svipd.service" in h1.journal().split("Stopping redis-")[0]
+    assert c.holders() in ({"h2"}, {"h3"})
+
+
+# Offers a newer redis-server from a directory, and replaces a library of Redis. Then lets both tools do their work.
+UPDATE = r"""
+mkdir -p /srv/updates new/DEBIAN
+printf 'Package: redis-server\nVersion: 9:9\nArchitecture: all\nMaintainer: none\nDescription: none\n' >new/DEBIAN/control
+dpkg-deb -b new /srv/updates/new.deb
+cd /srv/updates
+{ dpkg-deb -f new.deb; echo Filename: ./new.deb; stat -c 'Size: %s' new.deb; echo SHA256: $(sha256sum new.deb | cut -c-64); } >Packages
+echo 'deb [trusted=yes] copy:/srv/updates ./' >/etc/apt/sources.list
+echo 'Unattended-Upgrade { Origins-Pattern { "o=*"; }; OnlyOnACPower "false"; };' >/etc/apt/apt.conf.d/60updates
+apt-get update
+unattended-upgrade --dry-run -v
+library=$(realpath /usr/lib/*/libjemalloc.so.2)
+cp $library $library.new; mv $library.new $library
+needrestart -l -r a
+"""
+
+
+def test_updates_leave_redis_alone_only_after_the_manuals_commands(make_cluster):
+    c, hosts = debians(make_cluster)
+    hosts["h3"].sh(*recipes("OPERATE.md", "Keep the system from restarting Redis"))
+    for name, touched in ("h2", True), ("h3", False):
+        show_pids = "systemctl show --value -p MainPID redis-server redis-sentinel"
+        before, said, after = map(hosts[name].sh, (show_pids, UPDATE, show_pids))
+        assert ("will be upgraded: redis-server" in said, before != after) == (touched, touched), said

@@ -2,6 +2,7 @@
 """The procedures of doc/OPERATE.md as printed, with auto-failover on. Each is typed twice, on Redis and on Valkey."""
 
 import re
+import shlex
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -13,7 +14,7 @@ from netns import eventually, now
 from outages import FailoverWatch
 from procedures import ASKPASS, CONF, PAGES, SAFE, begin, fill, on_hosts, served, untyped, whole_again
 from resp import RespError
-from servers import REDIS_PASSWORD, needs_systemd, recipes, servers, write
+from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, needs_systemd, recipes, servers, write
 
 pytestmark = [pytest.mark.root, needs_systemd]
 
@@ -297,3 +298,50 @@ def test_settings_and_passwords_are_changed(make_cluster, product):
     holder.follows("Leaving svipd", 2)
     holder.follows("Leaving svipd", 2, says="No main process", status=1)
     assert served(c) == holder.name
+
+
+@on_hosts
+def test_sentinels_password_is_changed_and_the_last_step_finds_a_host_that_was_missed(make_cluster, product):
+    c, *hosts = begin(make_cluster, product)
+    for host in hosts:  # svipd logs in as the default user, as after the README's steps.
+        host.sh(f"sed -i /^sentinel-user/d {CONF}; svipctl reload")
+    steps = re.split(r"\n\d\. ", PAGES["OPERATE.md"].split("### Sentinel's password")[1])[1:4]
+    add, use, remove = (re.findall(r"`((?:ACL|SENTINEL) .*?)`", step) for step in steps)
+
+    def logged_in(password):
+        return {**ASKPASS, SENTINEL_PASSWORD: password}
+
+    def enter(some, password, commands, says="OK"):
+        for host in some:
+            for command in commands:
+                words = shlex.join(command.replace("NEW", new).split())
+                host.type("env -u REDISCLI_AUTH $R-cli -p 26379", says, own={**logged_in(password), "26379": f"26379 {words}"})
+
+    for old, new, missed in (SENTINEL_PASSWORD, "another", hosts[2]), ("another", SENTINEL_PASSWORD, None):
+        enter(hosts, old, add)
+        enter([host for host in hosts if host is not missed], old, use)
+        for host in hosts:
+            host.sh(f"echo {new} >/etc/svipd/sentinel.password; svipctl reload")
+        enter(hosts, new, remove)
+        if missed:
+            missed.follows("Sentinel's password", own=logged_in(new), status="[12]")
+            enter(hosts, new, add + use + remove)
+        for host in reversed(hosts):
+            host.follows("Sentinel's password", own=logged_in(new), says="OK 3 usable Sentinels")
+        enter(hosts, old, ["PING"], says="WRONGPASS")
+    assert (served(c), c.epoch()) == ("h1", 0)
+    whole_again(c, hosts, ["old"])
+
+
+@on_hosts
+def test_a_load_of_more_than_90_s_ends_only_without_the_start_timeout(make_cluster, product):
+    c, h1, h2, h3 = begin(make_cluster, product, redis="loading-process-events-interval-bytes 1024\n")
+    h3.sh("mkdir -p /etc/apt/apt.conf.d")
+    h3.repeats("Keep the system from restarting Redis")
+    call(c, "h1", "MSET", *(f"{n:08}" for n in range(2000)))
+    for host in h2, h3:
+        eventually(lambda: call(c, host.name, "DBSIZE") > 1000, "the replica has the keys")
+        host.sh("echo key-load-delay 110000 >>/etc/$R/$R.conf; systemctl stop $R-server; systemctl --no-block start $R-server")
+    h3.sh("systemctl start $R-server", timeout=200)  # waits for the job
+    assert h2.says("start operation timed out") and not h3.says("start operation timed out")
+    assert h2.sh("systemctl show --value -p NRestarts -p ActiveState $R-server").split() == ["1", "activating"]

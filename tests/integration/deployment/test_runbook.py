@@ -12,7 +12,7 @@ from automatic import break_replication, call, causes, firewall, info
 from certificates import Authority
 from cluster import SENTINEL_PORT
 from netns import eventually
-from procedures import ASKPASS, CONF, SAFE, begin, fill, on_hosts, served, untyped, whole_again
+from procedures import ASKPASS, CONF, SAFE, Host, begin, fill, on_hosts, served, untyped, whole_again
 from servers import REDIS_PASSWORD, write
 
 
@@ -245,8 +245,8 @@ def test_the_alerts_about_one_node(make_cluster, product):
 
 
 def copy_files(source, target, command):
-    """In place of ssh, a script checks that the host can be reached, and the test delivers the command and its input."""
-    source.stands_in("ssh", 'ping -qc 1 $1; shift; echo "$* <input" >command; cat >input\n')
+    """In place of ssh, a script checks that the right host is reached, and the test delivers the command and its input."""
+    source.stands_in("ssh", f'[ $1 = {target.host.ip4} ]; ping -qc 1 $1; shift; echo "$* <input" >command; cat >input\n')
     command()
     shutil.copy(source.path("/root/input"), target.path("/root/input"))
     target.sh(source.path("/root/command").read_text())
@@ -399,32 +399,46 @@ def test_replicas_that_have_rejected_commands_copy_the_data_again(make_cluster, 
 
 
 @on_hosts
-def test_a_host_is_replaced_from_top_to_bottom(make_cluster, product):
-    c, h1, h2, h3 = begin(make_cluster, product, redis=SAFE)
+@pytest.mark.parametrize("address", ["old address", "new address"])
+def test_a_host_is_replaced_from_top_to_bottom(make_cluster, product, address):
+    c, h1, h2, h3 = begin(make_cluster, product, redis=SAFE, extra=["h4"])
     keys = fill(c, "h1", "before")
     h3.type("svipctl handover --all")
     h3.switch_off()
+    eventually(lambda: c.address("h3") not in h1.type("$R-cli ROLE"), "the master has dropped it", patience=90, every=5)
+    new = h3
+    if address == "new address":
+        c.isolate("h4")  # until it has the files of a new machine
+        new = c.add(Host(c, "h4", {}, SAFE, product))
+        new.switch_off()
+        c.heal()
+        c.nodes[2] = c.sentinels[2] = "h4"
+    variables = f"NEW={c.address(new.name)}"
     for directory in f"var/lib/{product}", f"etc/{product}", "etc/svipd":
-        shutil.rmtree(h3.root / directory)
-    (h3.root / "etc/svipd").mkdir()
+        shutil.rmtree(new.root / directory)
+    (new.root / "etc/svipd").mkdir()
     for path, text in ((f"etc/{product}/{product}.conf", f"bind 127.0.0.1\ndir /var/lib/{product}\n"), (f"var/lib/{product}/.keep", ""),
                        (f"etc/{product}/sentinel.conf", f"bind 127.0.0.1\ndir /var/lib/{product}\nsentinel monitor mymaster 127.0.0.1 6379 2\n")):
-        write(h3.root / path, text, *h3.owner)  # as the packages leave them
-    h3.switch_on()
+        write(new.root / path, text, *new.owner)  # as the packages leave them
+    new.switch_on()
 
-    h3.repeats("Replace a host")
+    new.repeats("Replace a host")
     h1.follows("Replace a host", 1, says="not a connected replica", status=1)
-    copy_files(h2, h3, lambda: h2.repeats("Replace a host", 1))
+    copy_files(h2, new, lambda: h2.repeats("Replace a host", 1, variables=variables))
     assert "Redis runs there" in h1.sh(f"touch input; ({h2.path('/root/command').read_text()}) || :")
-    h3.repeats("Replace a host", 2)
-    copy_files(h2, h3, lambda: h2.repeats("Replace a host", 3))
-    h3.repeats("Replace a host", 4)
+    new.repeats("Replace a host", 2)
+    if new is not h3:
+        h2.sh(f"sed s/10.77.0.13/10.77.0.14/ {CONF} >new.conf")
+        h2.type("svipctl config apply new.conf --absent-ok 10.0.0.13 --absent-ok $NEW", variables=variables)
+        eventually(lambda: not c.status("h2")["change"], "the change is complete", patience=60, every=0.5)
+    copy_files(h2, new, lambda: h2.repeats("Replace a host", 3, variables=variables))
+    new.repeats("Replace a host", 4)
     for host in h1, h2:
         host.follows("Replace a host", 5, own=ASKPASS)
-    h3.follows("Replace a host", 6, says=r"10.77.0.13 - replica 0 s up \S+ yes")
+    new.follows("Replace a host", 6, says=rf"{c.address(new.name)} - replica 0 s up \S+ yes")
     assert [(view["replicas"], view["sentinels"]) for view in c.views().values()] == [(2, 3)] * 3
     assert (served(c, *keys), c.epoch()) == ("h1", 0)
-    whole_again(c, (h1, h2, h3), keys)
+    whole_again(c, (h1, h2, new), keys)
 
 
 @on_hosts
