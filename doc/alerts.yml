@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-# Prometheus alerts for the metrics in SCRIPTING.md. They assume a job named "svipd" whose instances are the nodes.
+# Prometheus alerts for the metrics in SCRIPTING.md. Each cluster needs its own job, whose name begins with "svipd".
 # "for" spans several scrapes, because nodes are scraped at different times and a move may look like two holders or none.
 # Each runbook_url is relative to svipd's documentation directory. To make the links work in notifications, publish RUNBOOK.md
 # and put its address in front of them: see "Monitoring" in OPERATE.md.
@@ -16,13 +16,16 @@ groups:
           description: "Clients cannot reach this Redis. Run on any node: svipctl status {{ $labels.vip }}"
           runbook_url: "RUNBOOK.md#svipdnoholder"
       - alert: SvipdAllDown
-        # SvipdNoHolder cannot fire without any series. The second half of the expression covers targets that service discovery has dropped.
-        expr: max by (job) (up{job="svipd"}) == 0 or (count by (job) (last_over_time(svipd_build_info[1d])) unless on (job) svipd_build_info)
+        # SvipdNoHolder cannot fire without any series. The second line covers targets that service discovery has dropped,
+        # and the third a cluster that shares its job with another.
+        expr: max by (job) (up{job=~"svipd.*"}) == 0
+          or (count by (job) (last_over_time(svipd_build_info[1d]) unless on (instance, cluster) svipd_build_info) unless on (job) svipd_build_info)
+          or on (job) (count by (job, cluster) (last_over_time(svipd_build_info[1d]) and on (job, instance) up == 0) unless on (job, cluster) svipd_build_info)
         for: 30s
         labels:
           severity: critical
         annotations:
-          summary: "No node of {{ $labels.job }} can be scraped"
+          summary: "No node of {{ or $labels.cluster $labels.job }} can be scraped"
           description: "If all hosts are off, or svipd runs on none, clients cannot reach Redis."
           runbook_url: "RUNBOOK.md#svipdalldown"
       - alert: SvipdTwoHolders
@@ -55,7 +58,7 @@ groups:
           description: "For the next step, run on that node: svipctl status"
           runbook_url: "RUNBOOK.md#svipdcause"
       - alert: SvipdDown
-        expr: up{job="svipd"} == 0 unless on (job, instance) (last_over_time(svipd_build_info[1w]) and on (job, node) label_replace(svipd_peer_host_down == 1, "node", "$1", "peer", "(.*)"))
+        expr: up{job=~"svipd.*"} == 0 unless on (job, instance) (last_over_time(svipd_build_info[1w]) and on (job, node) label_replace(svipd_peer_host_down == 1, "node", "$1", "peer", "(.*)"))
         for: 1m
         labels:
           severity: warning

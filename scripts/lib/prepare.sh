@@ -86,17 +86,17 @@ install_packages()
 	    apt-get install -y --no-install-recommends -o Dpkg::Use-Pty=0 -o DPkg::Lock::Timeout=1800 "$@" 9>&-
 }
 
-# Extracts prometheus and promtool to build/tools, because their package would start a service. Without them, the
-# tests that need them are skipped.
+# Extracts prometheus, promtool and prometheus.yml to build/tools, because their package would start a service.
+# Without them, the tests that need them are skipped.
 fetch_promtool()
 {
 	tools=$build/tools
-	command -v promtool >/dev/null 2>&1 || [ -x "$tools/prometheus" ] && return 0
+	[ -f "$tools/prometheus.yml" ] && return 0
 	mkdir -p "$tools"
 	(cd "$tools" && apt-get download prometheus && dpkg-deb --fsys-tarfile prometheus_*.deb |
-	    tar -x ./usr/bin && mv usr/bin/promtool usr/bin/prometheus .) \
+	    tar -x ./usr/bin ./etc && mv usr/bin/promtool usr/bin/prometheus etc/prometheus/prometheus.yml .) \
 	    >"$build/promtool.log" 2>&1 || say "no promtool: what needs it is not tested (build/promtool.log)"
-	rm -rf "$tools"/prometheus_*.deb "${tools:?}/usr"
+	rm -rf "$tools"/prometheus_*.deb "${tools:?}/usr" "${tools:?}/etc"
 }
 
 # need_packages PACKAGE...: installs those that aren't there yet.

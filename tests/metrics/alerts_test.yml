@@ -279,3 +279,38 @@ tests:
               summary: "A TLS certificate that h1 depends on expires within two weeks: cert-file"
               description: "After that, new connections fail, and failovers are slow or fail. For the next step, run on that node: svipctl status"
               runbook_url: "RUNBOOK.md#svipdcertificateexpires"
+  - name: two clusters with the same names have a job each, and the second one dies; a third has never been up
+    interval: 15s
+    input_series:
+      - { series: 'up{job="svipd",instance="a1"}', values: '1x60' }
+      - { series: 'svipd_build_info{job="svipd",instance="a1",cluster="m"}', values: '1x60' }
+      - { series: 'svipd_vip_held{job="svipd",instance="a1",vip="m"}', values: '1x60' }
+      - { series: 'up{job="svipd-b",instance="b1"}', values: '1x20 0x40' }
+      - { series: 'svipd_build_info{job="svipd-b",instance="b1",cluster="m"}', values: '1x20 stale' }
+      - { series: 'svipd_vip_held{job="svipd-b",instance="b1",vip="m"}', values: '1x20 stale' }
+      - { series: 'up{job="svipd-c",instance="c1"}', values: '_x21 0x40' }
+      - { series: 'up{job="node",instance="n1"}', values: '0x60' }
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 5m
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="SvipdAllDown",job="svipd-b"}', value: 1 }
+          - { labels: '{alertname="SvipdDown",job="svipd-b"}', value: 1 }
+          - { labels: '{alertname="SvipdAllDown",job="svipd-c"}', value: 1 }
+          - { labels: '{alertname="SvipdDown",job="svipd-c"}', value: 1 }
+  - name: one of two clusters in a job dies, and another job is renamed
+    interval: 15s
+    input_series:
+      - { series: 'up{job="svipd",instance="a1"}', values: '1x60' }
+      - { series: 'svipd_build_info{job="svipd",instance="a1",cluster="a"}', values: '1x60' }
+      - { series: 'up{job="svipd",instance="b1"}', values: '1x20 0x40' }
+      - { series: 'svipd_build_info{job="svipd",instance="b1",cluster="b"}', values: '1x20 stale' }
+      - { series: 'svipd_build_info{job="svipd-old",instance="c1",cluster="c"}', values: '1x20 stale' }
+      - { series: 'svipd_build_info{job="svipd-new",instance="c1",cluster="c"}', values: '_x21 1x40' }
+    promql_expr_test:
+      - expr: count by (alertname, job, cluster) (ALERTS{alertstate="firing",severity="critical"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="SvipdAllDown",job="svipd",cluster="b"}', value: 1 }

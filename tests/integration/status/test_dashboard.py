@@ -4,6 +4,7 @@
 import http.client
 import json
 import os
+import re
 import shutil
 import signal
 from urllib.parse import urlencode
@@ -19,14 +20,17 @@ from web import LISTEN
 PANELS = {p["title"]: [t["expr"] for t in p["targets"]] for p in json.loads((REPO / "doc/grafana.json").read_text())["panels"]}
 SERVED, READY, BEHIND, WRONG, COST = list(PANELS.values())[:5]
 PROGRAM = shutil.which("prometheus") or str(REPO / "build/tools/prometheus")
+DEBIANS_FILE = REPO / "build/tools/prometheus.yml"
 
 
 class Prometheus:
     def __init__(self, c, every="1s"):
-        """Runs with the configuration of the manual."""
+        """Runs with Debian's configuration, changed as the manual says."""
         self.ns, self.answered = c.hosts["client"].ns, set()
-        printed, = recipes("OPERATE.md", "Monitoring", "yaml")
-        (c.dir / "prometheus.yml").write_text(printed.replace("10.0.0.", "10.77.0.").replace("scrape_interval: 5s", f"scrape_interval: {every}"))
+        page = (REPO / "doc/OPERATE.md").read_text()
+        line, key, printed = re.search(r"## Monitoring\n.*?the line `(.*?)` below `(.*?)`.*?```yaml\n(.*?)```", page, re.S).groups()
+        job = printed.replace("10.0.0.", "10.77.0.").replace("scrape_interval: 5s", f"scrape_interval: {every}")
+        (c.dir / "prometheus.yml").write_text(DEBIANS_FILE.read_text().replace(f"\n{key}\n", f"\n{key}\n{line}\n") + job)
         shutil.copy(REPO / "doc/alerts.yml", c.dir)
         self.proc = netns.spawn(self.ns, [PROGRAM, f"--config.file={c.dir}/prometheus.yml", f"--storage.tsdb.path={c.dir}/tsdb",
                                           "--web.listen-address=127.0.0.1:9090"], c.dir / "prometheus.log")
@@ -59,7 +63,15 @@ def both_in_sync(lags):
     return len(lags) == 2 and 0 <= min(lags) and max(lags) < 1.5
 
 
-needs_prometheus = pytest.mark.skipif(not os.access(PROGRAM, os.X_OK), reason="needs prometheus")
+needs_prometheus = pytest.mark.skipif(not os.access(PROGRAM, os.X_OK) or not DEBIANS_FILE.exists(), reason="needs prometheus")
+
+
+@pytest.mark.quick
+def test_the_dashboard_never_mixes_clusters():
+    """Two clusters may use one master name, and the panels add up by that name."""
+    job, = (v for v in json.loads((REPO / "doc/grafana.json").read_text())["templating"]["list"] if v["name"] == "job")
+    assert not job["multi"] and not job["includeAll"]
+    assert [expr for panel in PANELS.values() for expr in panel if re.search(r'\b(svipd_\w+|up)\b(?!\{job=~"\$job")', expr)] == []
 
 
 @pytest.mark.ci
