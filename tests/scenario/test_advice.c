@@ -90,6 +90,30 @@ cancel_failover(int host, const char *advice)
 	tell_sentinel(host, text("SENTINEL SET mymaster failover-timeout %d", usual));
 }
 
+/* "No Redis is a master", for servers that have not restarted. */
+static void
+promote_by_hand(void)
+{
+	int best = A;
+
+	for (int h = A; h < world->n_hosts; h++) {
+		if (world->redis[h].running && fake_redis_last(&world->redis[h])->offset >
+		                                   fake_redis_last(&world->redis[best])->offset)
+			best = h;
+	}
+	for (int h = A; h < world->n_hosts; h++) {
+		if (!world->redis[h].running)
+			continue;
+		crash_sentinel(h);
+		tell_redis(h,
+		    h == best ? "REPLICAOF NO ONE" : text("REPLICAOF %s 6379", net_address(best)));
+		world->sentinel[h].master = best;
+		world->sentinel[h].current_epoch = world->sentinel[h].config_epoch = 1700000000;
+	}
+	run(200);
+	start_sentinels();
+}
+
 static void
 repair_replication(void)
 {
@@ -121,6 +145,8 @@ follow(int here, const char *advice)
 		give_new_id(host);
 	else if (story_contains(advice, "Point the Sentinels at the master*the real master, "))
 		reinstall_sentinels(named_host(strstr(advice, "the real master, "), here));
+	else if (story_contains(advice, "No Redis is a master"))
+		promote_by_hand();
 	else if (story_contains(advice, "A failover is pending"))
 		cancel_failover(
 		    named_host(strstr(first_problem(here, "text"), "on Sentinel") ?: "", here),
@@ -1134,4 +1160,40 @@ STORY(the_journal_names_the_vip_and_the_time_as_a_standby)
 	CHECK(count("svipd.[BC] *-> master *vip=" VIP) == 1);
 	CHECK(count("svipd.A *master -> *was_master_ms=*vip=" VIP) == 1);
 	never("backup -> *waited_ms");
+}
+
+/* ---- what svipd does not end by itself ---- */
+
+/* Host C is down, and the Sentinels on A and B each name their own Redis, at the same epoch. */
+static void
+split_the_sentinels(void)
+{
+	power_off(C);
+	run(3000);
+	fake_sentinel_switch(&world->sentinel[B], B);
+	expect(5000, "host.A drops the VIP");
+	run(500);
+}
+
+SWEEP_BY(advice_promotes_one_of_two_replicas_of_each_other, 0, 3, 1)
+{
+	start(.manual = MANUAL);
+	split_the_sentinels();
+	tell_redis(A, "REPLICAOF 10.0.0.12 6379");
+	run(15000);
+	SAYS(first_problem(OPERATOR, "next"), "No Redis is a master");
+	obey(OPERATOR, 1);
+	CHECK(lost_writes() == 0);
+}
+
+/* A Redis that has stopped may have been the master. */
+SWEEP_BY(advice_promotes_nothing_while_a_redis_may_be_a_master, 0, 1, 1)
+{
+	start();
+	split_the_sentinels();
+	if (at == 1)
+		crash_redis(A);
+	run(15000);
+	for (int host = A; host <= B; host++)
+		SAYS(svipctl_status(host), "!No Redis is a master");
 }
