@@ -156,7 +156,8 @@ cause_clients(struct cause *c)
 		return blame_proxy(c, &v, proxy);
 	cause_next(c, "%s",
 	    core_holds(c->core, c->in) && answers[v.word].next == on_holder
-	        ? text_of("«%s PING»", cause_cli(c, CLI_REDIS))
+	        ? text_of("«%s%s PING»", markup_timeout(set_redis_auth(c->set, c->conf)),
+	              cause_cli(c, CLI_REDIS))
 	        : answers[v.word].next);
 	if (v.word == CLIENTS_REFUSED)
 		listen_there(c);

@@ -33,7 +33,7 @@ advise_start(struct cause *c)
 		    "start it; but if it was the master and runs without appendonly, wait for Sentinel's failover first, or its replicas will lose the data that it lost");
 	} else {
 		cause_next(c,
-		    "start it; the master's data then replaces its own, so if it was the master, copy its files first, unless svipctl history shows that nothing was lost");
+		    "start it; the master's data then replaces its own, so if it was the master, first copy dump.rdb and appendonly* from its directory (`dir` in ‹redis›.conf, usually /var/lib/‹redis›), unless svipctl history shows that nothing was lost");
 	}
 	cause_next(c,
 	    "%s. If it is running, compare `bind` in ‹redis›.conf and `redis` in svipd.conf with: «ss -ltnp»",
@@ -120,7 +120,8 @@ cause_redis_says(struct cause *c)
 		 */
 		if (c->report->now - c->slot->redis_error_since < RECONNECT_MS)
 			return false;
-		cause_next(c, "«%s ROLE»", cli);
+		cause_next(c,
+		    "see the Redis log. If it hangs, its state shows why: «ps -o pid,stat,pcpu,args -C ‹redis›-server». T is suspended (kill -CONT resumes it), D waits for a disk or for swap, and R runs a slow command");
 		return cause_say(
 		    c, "the local Redis, %s, does not answer correctly: %s", redis, said);
 	case ERROR_PASSWORD: /* cause_login.c reports this and ERROR_TLS */

@@ -86,18 +86,31 @@ add_unless_symptom(const struct cause *c)
 	}
 }
 
+/* Returns true if the cut that has caused this pause has also cost the VIP, which outlasts it. */
+static bool
+is_pause_without_vip(const struct cause *c)
+{
+	return c->slot->protect.reason == PROTECT_ALONE && p.root[c->index] != CODE_NONE &&
+	       !core_holds(c->core, c->in);
+}
+
 /*
- * Puts the pause of writes at the head of the list, because it explains why clients hang. The first
+ * Puts the pause of writes at the head of the list if it explains why clients hang. The first
  * problem determines the health, so the pause takes on the worst severity in the list.
  */
 static void
-put_pause_first(void)
+add_pause(void)
 {
 	struct causes *all = &p.list;
 
 	if (p.paused > 1)
 		cause_say(&p.pause, "%s (writes to %d more master%s are paused, too)", p.pause.text,
 		    p.paused - 1, p.paused > 2 ? "s" : "");
+	if (is_pause_without_vip(&p.pause)) {
+		p.pause.next[0] = '\0'; /* the outage has the step */
+		causes_insert(all, &p.pause);
+		return;
+	}
 	if (all->n > 0 && all->cause[0].severity > p.pause.severity)
 		p.pause.severity = all->cause[0].severity;
 	if (all->n == CAUSES_MAX)
@@ -262,7 +275,7 @@ problems_find(const struct report *r)
 	}
 	causes_each(r, add_unless_symptom);
 	if (p.paused > 0)
-		put_pause_first();
+		add_pause();
 	else if (p.n == 0 && p.list.n > 0 && p.list.cause[0].severity == CAUSE_WARNING &&
 	         p.list.cause[0].about != CAUSE_OF_NODE)
 		say_served(r, &p.list.cause[0]);

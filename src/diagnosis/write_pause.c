@@ -37,11 +37,15 @@ write_pause_left_ms(const struct report *r, int instance)
 }
 
 static const char *
-guard_next(enum protect_reason reason)
+guard_next(const struct cause *c, enum protect_reason reason)
 {
 	switch (reason) {
 	case PROTECT_ALONE:
-		return "bring the other hosts or Sentinels back, or repair this host's network; at the latest, writes resume after two thirds of Sentinel's down-after-milliseconds";
+		return text_of(
+		    "bring the other hosts or Sentinels back, or repair this host's network; %s",
+		    c->core->conf.hold_on_quorum_loss && core_holds(c->core, c->in)
+		        ? "at the latest, writes resume after two thirds of Sentinel's down-after-milliseconds"
+		        : "without them, this node cannot hold the VIP");
 	case PROTECT_SUSPECT:
 		return "wait a few seconds: svipd resumes writes, or fails over to that replica";
 	case PROTECT_MOVING:
@@ -69,7 +73,7 @@ cause_writes_paused(struct cause *c)
 		    HANDOVER_PAUSE_MAX_MS / 1000);
 	} else if (p.guard > now) {
 		why = protect_text(reason);
-		cause_next(c, "%s", guard_next(reason));
+		cause_next(c, "%s", guard_next(c, reason));
 		if (reason != PROTECT_MOVING)
 			c->severity = CAUSE_CRITICAL;
 	} else if (p.sentinel > now) {

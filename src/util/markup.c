@@ -157,3 +157,12 @@ markup_cli(const struct settings *set, const struct set_auth *auth, const char *
 	    auth->user[0] != '\0' ? text_of(" --user %s", text_shell(auth->user)) : "",
 	    auth->user[0] != '\0' || auth->password[0] != '\0' ? " --askpass" : "");
 }
+
+const char *
+markup_timeout(const struct set_auth *auth)
+{
+	/* --askpass needs the terminal, and the operator needs time to type. */
+	if (auth->user[0] != '\0' || auth->password[0] != '\0')
+		return "timeout --foreground 20 ";
+	return "timeout 5 ";
+}

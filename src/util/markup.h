@@ -60,4 +60,7 @@ const char *markup_cli_env(const struct settings *, const struct set_auth *);
 const char *markup_cli(
     const struct settings *, const struct set_auth *, const char *host, uint16_t port);
 
+/* Returns a prefix that ends such a command if the server hangs. redis-cli would wait for good. */
+const char *markup_timeout(const struct set_auth *);
+
 #endif

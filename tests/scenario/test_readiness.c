@@ -16,8 +16,11 @@ STORY(a_pause_is_the_first_thing_that_status_says)
 	start();
 	isolate(A);
 	expect(3000, PAUSE);
-	run(3000);
+	run(100);
+	CHECK(holder() == A);
 	SAYS(svipctl_health(A), "SVIPD CRITICAL: svipd has paused writes to mymaster");
+	run(3000);
+	SAYS(svipctl_status(A), "svipd has paused writes to mymaster");
 	heal();
 	run(40000);
 	CHECK(!says(A, "paused"));

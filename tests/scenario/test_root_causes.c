@@ -207,3 +207,52 @@ STORY(a_sentinel_that_has_lost_contact_is_reported_before_its_timeout)
 	run(27000);
 	SAYS(svipctl_health(B), "WARNING*10.0.0.13:26379 has lost contact with the master");
 }
+
+/* ---- advice that must hold in its situation ---- */
+
+SWEEP_BY(no_advice_waits_for_a_redis_that_hangs, A, B, 1)
+{
+	start(.manual = true);
+	freeze_redis(at, true);
+	while (elapsed() < 50000) {
+		run(1000);
+		for (int h = A; h <= C; h++) {
+			SAYS(
+			    svipctl_status(h), text("!: redis-cli -h %s -p 6379", net_address(at)));
+			SAYS(svipctl_why(h), text("!: redis-cli -h %s -p 6379", net_address(at)));
+		}
+	}
+	SAYS(svipctl_status(at), "next:* ps -o*redis-server*kill -CONT");
+}
+
+STORY(no_advice_waits_for_a_sentinel_that_hangs)
+{
+	start();
+	freeze_sentinel(C, true);
+	run(20000);
+	SAYS(svipctl_status(A), "timeout 5 redis-cli -h 10.0.0.13 -p 26379 PING");
+}
+
+STORY(without_its_standbys_the_holder_promises_no_writes)
+{
+	start();
+	power_off(B);
+	power_off(C);
+	expect(3000, PAUSE);
+	run(100);
+	SAYS(svipctl_status(A), "!writes resume");
+	run(8000);
+	SAYS(svipctl_health(A),
+	    "SVIPD CRITICAL: 10.0.0.50 may be DOWN*Most hosts are lost*has paused writes");
+	SAYS(svipctl_status(A), "!writes resume");
+	run(60000);
+	CHECK(holder() == NOBODY);
+}
+
+STORY(the_files_to_copy_from_a_stopped_redis_are_named)
+{
+	start();
+	crash_redis(C);
+	run(5000);
+	SAYS(svipctl_status(C), "copy*dump.rdb*appendonly*/var/lib/redis");
+}
