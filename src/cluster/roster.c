@@ -15,10 +15,11 @@
 enum {
 	/* A master that restarts lists no replica for a while, and may have to be replaced then. */
 	FORGET_MS = 60000,
-	EVICTING_MS = 60000, /* a cache may evict in bursts */
-	REREAD_MS = 2000,    /* the least time between two readings of the settings */
-	VALUE_MAX = 1024,    /* a longer value counts as unknown */
-	STARTING_S = 20,     /* with up to 15 masters, svipd asks each replica twice meanwhile */
+	EVICTING_MS = 60000,  /* a cache may evict in bursts */
+	REJECTING_MS = 30000, /* clients wait between their attempts to log in */
+	REREAD_MS = 2000,     /* the least time between two readings of the settings */
+	VALUE_MAX = 1024,     /* a longer value counts as unknown */
+	STARTING_S = 20,      /* with up to 15 masters, svipd asks each replica twice meanwhile */
 	TAG_USERS = PROFILE_SETTINGS,
 	TAG_MASTERAUTH,
 	/* What a thorough survey reads. The rest matters only if INFO says so. */
@@ -46,9 +47,12 @@ store_users(struct roster_entry *e, struct user_list *users)
 	free(e->users);
 	e->users = users;
 	for (struct roster_entry *r = e->of->replicas; r != NULL; r = r->next) {
-		if (e == master || e == r)
-			r->profile.missing_users =
-			    user_list_missing(master->users, r->users, &r->profile.missing_user);
+		if (e != master && e != r)
+			continue;
+		r->profile.missing_users =
+		    user_list_missing(master->users, r->users, &r->profile.missing_user);
+		if (user_list_missing(r->users, master->users, &r->profile.extra_user) == 0)
+			r->profile.extra_user = NULL;
 	}
 }
 
@@ -154,6 +158,10 @@ roster_read_info(struct roster_entry *e, const struct redisReply *reply, svip_ms
 	else if (info->evicted > before.evicted)
 		e->evicted = now;
 	e->profile.evicting = e->evicted != 0 && now - e->evicted < EVICTING_MS;
+	/* The first answer shows no rise: its count may be months old. */
+	if (before.failed_logins != 0 && info->failed_logins > before.failed_logins)
+		e->login_failed = now;
+	e->profile.rejects_logins = e->login_failed != 0 && now - e->login_failed < REJECTING_MS;
 }
 
 static void

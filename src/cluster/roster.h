@@ -36,6 +36,7 @@ struct roster_entry {
 	struct user_list *users;      /* NULL: unknown */
 	svip_ms listed;               /* when its master or a Sentinel last listed it */
 	svip_ms evicted;              /* when its count of evicted keys was last seen to rise */
+	svip_ms login_failed;         /* likewise for its count of failed logins */
 	uint64_t linked_run;          /* the run id with which it was last seen linked */
 	uint64_t unlinked_run; /* the run id with which it was last seen before its first link */
 	uint64_t own_errors;   /* the part of its unexpected_error_replies from before that link */

@@ -405,12 +405,14 @@ cause_not_announced(struct cause *c)
 	if (cause_redis_apart(c) || cause_redis_port(c) || cause_replica_upstream(c))
 		return false;
 	if (node_of(c, known) != -1 || svip_host_same(known, &conf->announce))
-		return cause_next(c, "«%s INFO replication»", cause_cli(c, CLI_REDIS)) &&
+		return cause_next(c,
+		           "«%s INFO replication»; if its link is up, " READINESS_MISANNOUNCED,
+		           cause_cli(c, CLI_REDIS)) &&
 		       cause_say(c,
 		           "%s: no Sentinel lists the local Redis, %s: it can't be promoted, unless it is only hidden by replica-announced no",
 		           conf->name, own);
 	cause_next(c,
-	    "if that is the local Redis, set in a per-host file that svipd.conf includes: announce = \"%s\"; then: «svipctl reload»",
+	    "if that is the local Redis, set in a per-host file that svipd.conf includes: announce = \"%s\"; then: «svipctl reload». But if the Sentinels cannot reach it there, " READINESS_MISANNOUNCED,
 	    announced(c, known));
 	return cause_say(c,
 	    "%s: Sentinel does not know the local Redis as %s, but knows %s, which is not in `nodes`: this node would not notice its promotion",

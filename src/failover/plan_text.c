@@ -30,6 +30,9 @@ obstacle_text(const struct plan_facts *f, const struct plan *p, int i)
 	case OBSTACLE_SILENT:
 		return "does not answer";
 	case OBSTACLE_DISCONNECTED:
+		if (r->answered && r->profile != NULL && r->profile->linked &&
+		    svip_host_addr(&r->listed.host, &(struct svip_addr){ 0 }))
+			return "has a link, but this master does not list it: it follows another Redis, or announces another address or port";
 		return svip_host_addr(&r->listed.host, &(struct svip_addr){ 0 })
 		           ? "is not connected to this master"
 		           : "is not connected to this master under that name: `announce` must name each node's Redis";

@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "readiness_in.h"
 #include "util/markup.h"
@@ -232,12 +233,50 @@ readiness_count_in_sync(const struct survey *f)
 	return n;
 }
 
+/*
+ * Returns the entry in the master's list that may be this replica under another address, or NULL.
+ * One with the replica's announced or own IP address is likelier than one that is just unreachable.
+ */
+static const struct svip_host *
+find_alias(const struct survey *f, const struct svip_host *replica)
+{
+	const struct replica *own = facts_answer(f, replica);
+	const char *announced =
+	    own != NULL && own->profile != NULL ? own->profile->setting[PROFILE_ANNOUNCE_IP] : NULL;
+	const struct svip_host *alias = NULL;
+
+	if (announced == NULL || announced[0] == '\0')
+		announced = replica->name;
+	for (const struct replication_replica *r = f->replica; r < f->replica + f->n_replicas;
+	     r++) {
+		if (!r->online)
+			continue;
+		if (strcmp(r->host.name, announced) == 0)
+			return &r->host;
+		if (!facts_is_redis(f, r))
+			alias = &r->host;
+	}
+	return alias;
+}
+
+/* Returns true if the replica has told Sentinel, and svipd if it has asked, that its link is up. */
+static bool
+is_linked(const struct survey *f, const struct replication_candidate *c)
+{
+	const struct replica *own = facts_answer(f, &c->host);
+
+	if (own != NULL && own->answered && own->profile != NULL && !own->profile->linked)
+		return false;
+	return !c->down && c->follows.linked;
+}
+
 /* Says whom a replica follows that the master does not list, as far as the Sentinels have seen. */
 static bool
 refuse_disconnected(
     const struct survey *f, const struct svip_host *replica, const char *who, struct readiness *v)
 {
 	const struct replication_candidate *c = NULL;
+	const struct svip_host *alias = find_alias(f, replica);
 	const char *text = text_of("%s is not connected to the master", who);
 
 	if (f->upstream.port != 0)
@@ -257,6 +296,18 @@ refuse_disconnected(
 		    text_of(
 		        "unless Sentinel corrects that soon, or it is intended, on %s: «svipctl status»",
 		        replica->name));
+	if (alias != NULL && c != NULL && is_linked(f, c))
+		return readiness_refuse(v, CODE_REPLICA_BEHIND,
+		    text_of(
+		        "%s is linked to the master, but announces itself as %s, so svipd cannot tell whether it is in sync",
+		        who, text_host(alias)),
+		    text_of("on %s, " READINESS_MISANNOUNCED, replica->name));
+	if (alias != NULL && c == NULL)
+		return readiness_refuse(v, CODE_REPLICA_BEHIND,
+		    text_of("%s is not in the master's list of replicas, but %s is", who,
+		        text_host(alias)),
+		    "if those are the same Redis, " READINESS_MISANNOUNCED
+		    "; otherwise «svipctl status» on its host shows whom it follows, and its log why it cannot sync");
 	return readiness_refuse(v, CODE_REPLICA_BEHIND, text,
 	    text_of(
 	        "%s, its log or the master's says why it cannot sync (NOAUTH or WRONGPASS: masterauth or masteruser is missing or wrong)",

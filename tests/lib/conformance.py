@@ -23,7 +23,7 @@ PATIENCE = 45
 EXACT = """role master_host master_port master_link_status master_sync_in_progress slave_priority replica_announced connected_slaves
     min_slaves_good_slaves repl_backlog_active repl_backlog_size loading rdb_changes_since_last_save rdb_last_bgsave_status aof_enabled
     aof_last_write_status errorstat_NOREPLICAS expired_keys rdb_last_load_keys_expired maxmemory maxmemory_policy
-    unexpected_error_replies tcp_port""".split()
+    unexpected_error_replies tcp_port master_failover_state""".split()
 IDS = "run_id master_replid master_replid2".split()
 OFFSETS = "master_repl_offset slave_repl_offset second_repl_offset".split()
 AMOUNTS = """master_link_down_since_seconds master_last_io_seconds_ago uptime_in_seconds aof_current_size used_memory mem_not_counted_for_evict

@@ -170,6 +170,8 @@ fake_persistence_start(int h, enum disk disk, int loading_ms)
 	r->link = LINK_DOWN;
 	r->unread = r->saves = 0;
 	r->refused_misconf = r->refused_oom = r->refused_noreplicas = r->refused_noperm = 0;
+	r->refused_logins = 0;
+	r->in_failover = false;
 	memset(r->follower, 0, sizeof(r->follower));
 	load(r, disk);
 	expired = disk == SNAPSHOT ? fake_expiry_sweep(h) : 0;

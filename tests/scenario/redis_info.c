@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* What a fake Redis says in INFO. Changes nothing. */
+#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -45,8 +46,9 @@ position(const struct redis *r, struct reply *text)
 	uint32_t kept = r->backlog && known ? offset - r->backlog_from : 0;
 
 	reply_raw(text,
-	    "master_failover_state:no-failover\r\nmaster_replid:%s\r\nmaster_replid2:%s\r\n"
+	    "master_failover_state:%s\r\nmaster_replid:%s\r\nmaster_replid2:%s\r\n"
 	    "master_repl_offset:%u\r\nsecond_repl_offset:%lld\r\nrepl_backlog_active:%d\r\n",
+	    r->in_failover ? "waiting-for-sync" : "no-failover",
 	    reply_id(known || own_id ? r->data.id : ~r->run_id),
 	    reply_id(known ? r->data.previous_id : 0), known ? offset : 0,
 	    known ? (long long)r->data.second_offset : -1, r->backlog);
@@ -89,10 +91,13 @@ replication(const struct redis *r, struct reply *text)
 		reply_raw(text, "min_slaves_good_slaves:%d\r\n", fake_redis_good_replicas(r));
 	for (int i = n = 0; i < HOSTS; i++) {
 		const struct follower *f = &r->follower[i];
+		const char *wrong = world->redis[i].wrong_entry;
+		char entry[80];
 
+		snprintf(entry, sizeof(entry), "ip=%s,port=%d", net_name(i), fake_redis_port(i));
 		if (f->link != LINK_DOWN)
-			reply_raw(text, "slave%d:ip=%s,port=%d,state=%s,offset=%u,lag=%lld\r\n",
-			    n++, net_name(i), fake_redis_port(i),
+			reply_raw(text, "slave%d:%s,state=%s,offset=%u,lag=%lld\r\n", n++,
+			    *wrong != '\0' ? wrong : entry,
 			    f->link == LINK_UP ? "online" : "wait_bgsave", f->offset,
 			    f->link == LINK_UP
 			        ? (long long)(world_ms() / 1000 - f->acknowledged / 1000)
@@ -131,6 +136,8 @@ errors(const struct redis *r, struct reply *text)
 		reply_raw(text, "errorstat_MISCONF:count=%d\r\n", r->refused_misconf);
 	if (r->refused_noperm > 0)
 		reply_raw(text, "errorstat_NOPERM:count=%d\r\n", r->refused_noperm);
+	if (r->refused_logins > 0)
+		reply_raw(text, "errorstat_WRONGPASS:count=%d\r\n", r->refused_logins);
 	if (r->refused_oom > 0)
 		reply_raw(text, "errorstat_OOM:count=%d\r\n", r->refused_oom);
 	if (r->refused_noreplicas > 0)

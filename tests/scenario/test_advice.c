@@ -149,7 +149,7 @@ follow(int here, const char *advice)
 		promote_by_hand();
 	else if (story_contains(advice, "A failover is pending"))
 		cancel_failover(
-		    named_host(strstr(first_problem(here, "text"), "on Sentinel") ?: "", here),
+		    named_host(strstr(first_problem(here, "text"), "Sentinel 10") ?: "", here),
 		    advice);
 	else if (story_contains(advice, "redis-cli*REPLICAOF"))
 		type_commands(advice);
@@ -1196,4 +1196,78 @@ SWEEP_BY(advice_promotes_nothing_while_a_redis_may_be_a_master, 0, 1, 1)
 	run(15000);
 	for (int host = A; host <= B; host++)
 		SAYS(svipctl_status(host), "!No Redis is a master");
+}
+
+/* Sentinel has found no replica, and waits for twice its timeout. svipd has no samples. */
+ON_THE_STANDBYS(advice_replaces_a_dead_master_that_sentinel_has_given_up_on)
+{
+	start(.manual = MANUAL, .down_after_ms = 5000, .before = append_only);
+	tell_redis(A, "CLIENT PAUSE 3000 WRITE");
+	run(100);
+	power_off(A);
+	for (int host = B; host <= C; host++)
+		crash_redis(host), kill_svipd(host);
+	run(9000);
+	for (int host = B; host <= C; host++)
+		start_redis(host, AOF, 0), start_svipd(host);
+	run(60000);
+	SAYS(svipctl_status(OPERATOR), "is DOWN*overdue*next:*svipctl handover mymaster --force");
+	SAYS(svipctl_handover(OPERATOR, "force"), SUCCESS);
+	run(3000);
+	CHECK(healthy() && lost_writes() == 0);
+}
+
+/* The replica has lost the command in a crash, and Sentinel does not repeat it. */
+EVERYWHERE(advice_cancels_a_failover_whose_promotion_never_comes)
+{
+	start(.manual = MANUAL);
+	for (int host = B; host <= C; host++)
+		freeze_redis(host, true);
+	tell_sentinel(C, "SENTINEL FAILOVER mymaster");
+	expect(1000, "+failover-state-wait-promotion");
+	run(100);
+	for (int host = B; host <= C; host++)
+		crash_redis(host), start_redis(host, SNAPSHOT, 0);
+	run(60000);
+	CHECK(world->sentinel[C].state == WAIT_PROMOTION);
+	take_step(OPERATOR, 15000);
+	SAYS(svipctl_health(OPERATOR), "SVIPD OK");
+	CHECK(world->sentinel[C].failover_timeout_ms == 180000 && lost_writes() == 0);
+}
+
+static void
+fail_over_to_a_dead_host(void)
+{
+	power_off(B);
+	tell_redis(A, "FAILOVER TO 10.0.0.12 6379");
+	run(7000);
+}
+
+/* The pause also holds up the Sentinels' pings, so the master may look hung meanwhile. */
+SWEEP_BY(advice_aborts_a_failover_command_that_is_stuck, 0, 1, 1)
+{
+	start(.manual = MANUAL);
+	fail_over_to_a_dead_host();
+	for (; elapsed() < 70000; run(1000)) {
+		for (int host = A; host <= C; host += C) {
+			SAYS(first_problem(host, "text"), "clients can't write*FAILOVER command");
+			SAYS(first_problem(host, "next"), "10.0.0.11 -p 6379 FAILOVER ABORT");
+		}
+	}
+	obey(C, 1);
+	CHECK(master() == A && lost_writes() == 0);
+}
+
+STORY(advice_aborts_the_failover_command_of_a_master_that_has_been_replaced)
+{
+	start();
+	fail_over_to_a_dead_host();
+	tell_sentinel(C, "SENTINEL FAILOVER mymaster");
+	power_on(B, SNAPSHOT);
+	run(60000);
+	for (int host = A; host <= C; host++)
+		SAYS(svipctl_status(host), "refuses REPLICAOF*10.0.0.11 -p 6379 FAILOVER ABORT");
+	tell_redis(A, "FAILOVER ABORT");
+	run(45000);
+	SAYS(svipctl_health(A), "SVIPD OK");
 }

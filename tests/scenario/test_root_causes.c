@@ -210,6 +210,34 @@ STORY(a_sentinel_that_has_lost_contact_is_reported_before_its_timeout)
 
 /* ---- advice that must hold in its situation ---- */
 
+SWEEP_BY(a_full_master_is_handed_over_to_a_replica_with_more_memory, 0, 1, 1)
+{
+	start();
+	world->redis[A].maxmemory = world->redis[B].maxmemory = EMPTY_BYTES;
+	world->redis[C].maxmemory = at * 100 * EMPTY_BYTES;
+	run(20000);
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl_status(h), "(OOM)*next:*svipctl handover mymaster --to 10.0.0.13");
+	SAYS(svipctl_status(A), "!does not help");
+	SAYS(svipctl_handover(A, "to=10.0.0.13"), SUCCESS);
+	run(1000);
+	CHECK(healthy());
+}
+
+/* The replica on C is as small as the master, or is large but could not take over. */
+SWEEP_BY(no_handover_is_advised_that_would_not_end_the_lack_of_memory, 0, 2, 1)
+{
+	start();
+	if (at == 1)
+		svipctl(C, "maintenance on");
+	lock_out(C, at == 2);
+	for (int h = A; h <= (at == 0 ? C : B); h++)
+		world->redis[h].maxmemory = EMPTY_BYTES;
+	run(20000);
+	SAYS(svipctl_status(A), "(OOM)*next: delete keys");
+	SAYS(svipctl_status(A), "!svipctl handover");
+}
+
 SWEEP_BY(no_advice_waits_for_a_redis_that_hangs, A, B, 1)
 {
 	start(.manual = true);
@@ -255,4 +283,61 @@ STORY(the_files_to_copy_from_a_stopped_redis_are_named)
 	crash_redis(C);
 	run(5000);
 	SAYS(svipctl_status(C), "copy*dump.rdb*appendonly*/var/lib/redis");
+}
+
+/* ---- a replica under a wrong address ---- */
+
+SWEEP_BY(a_linked_replica_with_a_wrong_address_is_not_called_disconnected, 0, 2, 1)
+{
+	static const struct {
+		const char *setting, *entry, *shown;
+	} cases[] = {
+		{ "", "ip=10.0.0.13,port=6400", "10.0.0.13:6400" },
+		{ "10.0.0.77", "ip=10.0.0.77,port=6379", "10.0.0.77:6379" },
+		{ "10.0.0.12", "ip=10.0.0.12,port=6379",
+		    "10.0.0.12:6379" }, /* a copied redis.conf */
+	};
+
+	start();
+	strcpy(world->redis[C].announce_ip, cases[at].setting);
+	strcpy(world->redis[C].wrong_entry, cases[at].entry);
+	run(30000);
+	for (int h = A; h <= C; h++) {
+		SAYS(svipctl_status(h),
+		    text("announces itself as %s*next: on 10.0.0.13*replica-announce-port",
+		        cases[at].shown));
+		SAYS(svipctl_status(h), "!masterauth");
+	}
+	SAYS(svipctl_wait_ready(C, 3000), "announces itself as");
+	SAYS(svipctl_handover(A, "now to=10.0.0.13"), FAILURE "*announces another address");
+}
+
+STORY(a_replica_without_a_link_is_not_taken_for_one_with_a_wrong_address)
+{
+	start();
+	strcpy(world->redis[C].wrong_entry, "ip=10.0.0.77,port=6379");
+	lock_out(B, true);
+	run(30000);
+	SAYS(svipctl_wait_ready(B, 3000), "the local Redis is not connected*masterauth");
+}
+
+/* ---- a new master without the clients' user ---- */
+
+SWEEP_BY(a_user_that_only_the_former_master_has_is_reported_if_logins_fail, 0, 1, 1)
+{
+	start();
+	tell_redis(A, "ACL SETUSER shop");
+	world->redis[B].refused_logins = 5;
+	if (at == 1)
+		refuse(B, REDIS_PORT, BY_CLIENT, "", "WRONGPASS invalid username-password pair");
+	SAYS(svipctl_handover(A, "now to=10.0.0.12"), SUCCESS);
+	run(25000);
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl_health(h),
+		    at == 0 ? "SVIPD OK" : "the master, 10.0.0.12:6379, lacks it*ACL SETUSER shop");
+	permit(B);
+	tell_redis(B, "ACL SETUSER shop");
+	tell_redis(C, "ACL SETUSER shop");
+	run(15000);
+	SAYS(svipctl_health(B), "SVIPD OK");
 }

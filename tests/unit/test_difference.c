@@ -307,6 +307,22 @@ a_replica_needs_the_masters_users(void **state)
 }
 
 static void
+a_user_that_only_a_replica_has_counts_while_the_master_rejects_logins(void **state)
+{
+	GRADE(replica.extra_user = "shop", NONE);
+	GRADE(master.rejects_logins = true, NONE);
+	GRADE((replica.extra_user = "shop", master.rejects_logins = true), WARNING);
+	says("replica-users", "has the ACL user shop", "10.0.0.12 -p 6379 ACL LIST");
+}
+
+static void
+a_former_master_must_have_ended_its_failover_command(void **state)
+{
+	GRADE(replica.info.in_failover = true, DOUBT);
+	says("failover-command", "refuses REPLICAOF", "10.0.0.12 -p 6379 FAILOVER ABORT");
+}
+
+static void
 a_replica_must_persist_if_the_master_does(void **state)
 {
 #define DISKS(m, r)                                                                                \
@@ -412,6 +428,9 @@ main(void)
 		cmocka_unit_test(the_master_must_be_able_to_rejoin),
 		cmocka_unit_test(the_master_must_keep_its_name_as_a_replica),
 		cmocka_unit_test(a_replica_needs_the_masters_users),
+		cmocka_unit_test(
+		    a_user_that_only_a_replica_has_counts_while_the_master_rejects_logins),
+		cmocka_unit_test(a_former_master_must_have_ended_its_failover_command),
 		cmocka_unit_test(a_replica_must_persist_if_the_master_does),
 		cmocka_unit_test(a_replica_must_be_able_to_write_its_files),
 		cmocka_unit_test(missing_keyspace_events_are_a_note),

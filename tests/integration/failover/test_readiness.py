@@ -188,6 +188,56 @@ def test_a_master_that_is_out_of_memory(cluster):
     wait_ready(c)
 
 
+@pytest.mark.parametrize("options", [(), ("TIMEOUT", 100, "FORCE")], ids=["waiting", "forced"])
+def test_a_failover_command_whose_target_hangs(make_cluster, options):
+    """With FORCE, the master is a replica already, but REPLICAOF NO ONE would be refused."""
+    c = make_cluster(down_after=120000)
+    wait_ready(c)
+    c.signal("h2", signal.SIGSTOP, "redis-6379")
+    redis(c, "h1", "SET", "kept", "yes")
+    redis(c, "h1", "FAILOVER", "TO", c.address("h2"), 6379, *options)
+    reported(c, "failover-command", "FAILOVER ABORT", on=["h1", "h3"], severity="critical")
+    command, = {tuple(c.status(name)["problems"][0]["next_commands"]) for name in ("h1", "h3")}
+    assert "OK" in run(c.hosts["h3"].ns, "sh", "-c", *command)
+    c.signal("h2", signal.SIGCONT, "redis-6379")
+    wait_ready(c)
+    assert redis(c, "h1", "GETSET", "kept", "written") == "yes"
+
+
+@pytest.mark.parametrize("setting, wrong, right", [("replica-announce-ip", "10.77.0.77", ""), ("replica-announce-port", "6400", "0")])
+def test_a_replica_that_announces_a_wrong_address(cluster, setting, wrong, right):
+    c = cluster
+
+    def announce(value):
+        redis(c, "h3", "CONFIG", "SET", setting, value)
+        redis(c, "h3", "CLIENT", "KILL", "TYPE", "master")
+
+    announce(wrong)
+    reported(c, "replica-behind", "announces itself as", wrong, setting)
+    for name in c.sentinels:  # as if it had never announced the right one
+        with c.redis(name, SENTINEL_PORT) as s:
+            s.call("SENTINEL", "RESET", "mymaster")
+    reported(c, "not-announced", setting, on=["h3"], patience=90)
+    eventually(lambda: setting in c.svipctl("h3", "wait-ready", "3").stdout, "wait-ready names the setting", patience=45)
+    announce(right)
+    wait_ready(c)
+
+
+def test_a_master_that_lacks_the_user_of_its_clients(cluster):
+    c = cluster
+    for name in "h2", "h3":
+        redis(c, name, "ACL", "SETUSER", "shop", "on", ">secret")
+
+    def login_is_reported():
+        with pytest.raises(RespError, match="WRONGPASS"):
+            redis(c, "h1", "AUTH", "shop", "secret")
+        return causes(c, "h1").get("replica-users")
+
+    assert "ACL SETUSER shop" in eventually(login_is_reported, "the user is reported", every=0.5, patience=45)["next"]
+    redis(c, "h1", "ACL", "SETUSER", "shop", "on", ">secret")
+    wait_ready(c)
+
+
 def test_a_master_that_cannot_save(make_cluster):
     c = make_cluster(down_after=120000)
     (c.hosts["h1"].dir / "redis-6379.d" / "dump.rdb").unlink(missing_ok=True)

@@ -98,6 +98,16 @@ def pauses(s):
 
 
 @sequence(sentinels=False)
+def failover_command_waits_until_it_is_aborted(s):
+    s.do("freeze", "B", True)
+    s.see_call("A", "SET 2001 x;FAILOVER TO {B} 6379;PING;REPLICAOF {C} 6379")
+    s.see_call("A", "DEL 0", timeout=0.3)
+    s.see_info("A")
+    s.see_call("A", "FAILOVER ABORT;SET 2002 x")
+    s.see_info("A")
+
+
+@sequence(sentinels=False)
 def paused_master_pings_until_its_period_is_raised(s):
     s.see_call("A", f"CONFIG GET {PING_PERIOD};CLIENT PAUSE 60000 WRITE;CONFIG SET {PING_PERIOD} 1")
     before = s.offset("A")
