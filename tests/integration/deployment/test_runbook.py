@@ -648,3 +648,95 @@ def test_redis_starts_again_when_the_included_user_is_removed(make_cluster, prod
         host.follows("Restart Redis everywhere")
     assert all("app" in call(c, name, "ACL", "USERS") for name in c.nodes)
     whole_again(c, hosts, keys)
+
+
+def name_its_own_redis(c, host):
+    """Leaves a stopped Sentinel as two failovers in a row do: with a master of its own, at the same epoch as the others."""
+    conf = host.root / f"etc/{host.product}/sentinel.conf"
+    text = re.sub(r"sentinel known-replica .*\n", "", conf.read_text())
+    text = re.sub(r"(sentinel monitor mymaster) \S+", rf"\1 {c.address(host.name)}", text)
+    text = re.sub(r"(sentinel (config-epoch mymaster|current-epoch)) \d+", r"\1 5", text)
+    conf.write_text(text + "".join(f"sentinel known-replica mymaster {c.address(n)} 6379\n" for n in c.nodes if n != host.name))
+
+
+def make_replicas_of_each_other(c, master, other, boots):
+    """`other` follows the master, or is off and then `boots` as its replica. It receives no more writes."""
+    running = (master,) if boots else (master, other)
+    for host in running:
+        host.sh("systemctl stop $R-sentinel")
+    for host in master, other:
+        name_its_own_redis(c, host)
+    eventually(lambda: not c.holders(), "the VIP is down")
+    call(c, master.name, "REPLICAOF", c.address(other.name), 6379)
+    if boots:
+        with open(other.root / f"etc/{other.product}/{other.product}.conf", "a") as conf:
+            print(f"\nreplicaof {c.address(master.name)} 6379", file=conf)
+        other.switch_on()
+    for host in running:
+        for setting, value in ("masteruser", ""), ("masterauth", REDIS_PASSWORD):
+            call(c, host.name, "CONFIG", "SET", setting, value)
+        call(c, host.name, "CONFIG", "REWRITE")
+        host.sh("systemctl start $R-sentinel")
+
+
+def choose_as_printed(c, hosts, lost_power):
+    """Step 2 of "No Redis is a master", for an operator who is on the first of two hosts."""
+    said = [host.type("$R-cli INFO replication | grep -E 'master_replid|master_repl_offset'") for host in hosts]
+    ids = [set(re.findall(r"replid2?:(\w+)", text)) - {"0" * 40} for text in said]
+    if ids[0] & ids[1]:
+        return max(zip(hosts, said), key=lambda pair: int(re.search(r"offset:(\d+)", pair[1])[1]))[0]
+    last = re.findall(r"\d\d:\d\d:\d\d \S+ (10\.\S+)", hosts[0].type("svipctl history"))[-1]
+    holder, other = hosts if last == c.address(hosts[0].name) else reversed(hosts)
+    return other if holder is lost_power else holder
+
+
+@on_hosts
+@pytest.mark.parametrize("past", ["no restart", "both restarted", "missed a failover", "offset began anew", "file cut short"])
+def test_no_redis_is_a_master(make_cluster, product, past):
+    """Only one of the two remaining hosts has all keys. Unless neither has restarted, the offsets do not show which."""
+    c, *hosts = begin(make_cluster, product, redis="appendonly yes\nappendfsync always\n")
+    master, other, off = hosts
+    if past == "missed a failover":
+        other = hosts[0]
+        other.switch_off()
+        master, off = hosts[1:] if served(c) == "h2" else reversed(hosts[1:])
+    elif past == "file cut short":
+        aof, = (master.root / f"var/lib/{product}/appendonlydir").glob("*.incr.aof")
+        synced = aof.read_bytes()
+    else:
+        call(c, "h1", "SET", "large", "x" * 500000)
+        eventually(lambda: call(c, "h2", "EXISTS", "large"), "h2 has a great offset")
+        break_replication(c, "h2")
+    if past == "offset began anew":
+        master.sh("svipctl auto-failover pause; systemctl restart $R-server")
+        assert served(c) == "h1"
+        master.sh("svipctl auto-failover resume")
+    keys = fill(c, master.name, "key")
+    off.switch_off()
+    make_replicas_of_each_other(c, master, other, boots=past == "missed a failover")
+    up = [host for host in hosts if host is not off]
+    for host in up if past == "both restarted" else ():
+        host.sh("systemctl restart $R-server")
+    if past == "file cut short":
+        master.sh("systemctl stop $R-server")
+        aof.write_bytes(synced)
+        master.sh("systemctl start $R-server")
+
+    for host in up:
+        host.reports("^! [^!]*follow .No Redis is a master")
+        host.type("$R-cli -e SAVE && cp -a /var/lib/$R /root/rescue-$(date +%s)")
+        host.sh("test -s /root/rescue-*/dump.rdb")
+    assert sorted(call(c, host.name, "EXISTS", *keys) for host in up) == [0, len(keys)]
+    chosen = choose_as_printed(c, up, lost_power=master if past == "file cut short" else None)
+    replica, = (host for host in up if host is not chosen)
+    own = {"10.0.0.12": c.address(chosen.name)}
+    for _ in range(2):
+        for host in up:
+            host.type("systemctl stop $R-sentinel")
+        chosen.type("$R-cli -e REPLICAOF NO ONE && $R-cli -e CONFIG REWRITE")
+        replica.type("$R-cli -e REPLICAOF 10.0.0.12 6379 && $R-cli -e CONFIG REWRITE", own=own)
+        for host in up:
+            host.follows("No Redis is a master", own=own)
+        assert served(c, *keys) == chosen.name
+    off.switch_on()
+    whole_again(c, hosts, keys)
