@@ -255,6 +255,7 @@ unit_tests = \
 	%D%/unit/test_charset \
 	%D%/unit/test_priv \
 	%D%/unit/test_rconn \
+	%D%/unit/test_redis_record \
 	%D%/unit/test_readiness \
 	%D%/unit/test_readiness_reply \
 	%D%/unit/test_records \

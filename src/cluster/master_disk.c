@@ -7,11 +7,12 @@
 #include "runtime/context.h"
 
 static void
-on_save_points(int instance, const char *save)
+on_save_points(int instance, svip_ms asked, const char *save)
 {
 	struct master_disk *disk = &master_of(instance)->disk;
 
 	disk->without_aof = durability_judge_master(false, save);
+	redis_record_note(&slot_of(instance)->redis, FACT_SAVE, disk->without_aof, asked);
 	disk->denied_until = save == NULL ? clock_ms() + RCONN_DENIED_MS : 0;
 }
 

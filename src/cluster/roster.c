@@ -151,7 +151,10 @@ void
 roster_read_info(struct roster_entry *e, const struct redisReply *reply, svip_ms now)
 {
 	struct readiness_writes before = e->profile.info, *info = &e->profile.info;
+	enum reply_aof aof = replication_reply_aof(reply);
 
+	if (e->record != NULL && aof != AOF_UNKNOWN)
+		redis_record_note(e->record, FACT_AOF, aof, now);
 	readiness_reply_writes(reply, info);
 	if (info->maxmemory != before.maxmemory)
 		e->evicted = 0;
@@ -197,6 +200,10 @@ on_setting(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 	}
 	free(e->profile.setting[tag]);
 	e->profile.setting[tag] = length >= 0 && length < VALUE_MAX ? strdup(value) : NULL;
+	if (tag == PROFILE_SAVE && e->record != NULL &&
+	    (length >= 0 || replication_reply_forbidden(reply)))
+		redis_record_note(e->record, FACT_SAVE,
+		    durability_judge_master(false, e->profile.setting[tag]), asked);
 }
 
 /*

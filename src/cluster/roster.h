@@ -10,6 +10,7 @@
 
 #include "redis/info_query.h"
 #include "redis/probe.h"
+#include "redis_record.h"
 #include "replica.h"
 
 /* A query that is repeated. All zero: never sent. */
@@ -32,6 +33,7 @@ struct roster_entry {
 	svip_ms priority_since, offset_since;
 	struct replica answer; /* its host and, for a replica, its last answer */
 	struct profile profile;
+	struct redis_record *record;  /* gets its answers; NULL for a replica on another host */
 	struct durability_watch disk; /* of a replica */
 	struct user_list *users;      /* NULL: unknown */
 	svip_ms listed;               /* when its master or a Sentinel last listed it */

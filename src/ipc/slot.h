@@ -11,6 +11,7 @@
 #include <svip/settings.h>
 
 #include "client_status.h"
+#include "cluster/redis_record.h"
 #include "cluster/timeline.h"
 #include "cluster/tracker.h"
 #include "failover/request.h"
@@ -215,6 +216,10 @@ struct slot {
 	bool redis_refused;  /* the local Redis refuses connections */
 	/* The state of the local Redis, according to its last answer on the current connection. */
 	bool redis_loading, redis_replica;
+	struct redis_record redis; /* the local one */
+	/* The master that was last surveyed on another host, and its svip_host_id(). */
+	struct redis_record remote;
+	uint64_t remote_id;
 	/* Since when the local Redis follows a master that has been replaced; 0 if it does not. */
 	svip_ms stranded_since;
 	bool stranded_with_data;   /* and it may have data that the present master lacks */
@@ -252,6 +257,15 @@ struct slot {
 	struct slot_snapshot snapshot;
 	struct log_limit named_limit, conflict_limit, lost_limit, fault_limit;
 };
+
+/* Returns the record of a master: the local Redis, or else the one with this svip_host_id(). */
+static inline const struct redis_record *
+slot_master_record(const struct slot *slot, bool local, uint64_t id)
+{
+	static const struct redis_record unknown;
+
+	return local ? &slot->redis : id == slot->remote_id ? &slot->remote : &unknown;
+}
 
 /* Returns true if the present master is the result of auto-failover's last request. */
 static inline bool

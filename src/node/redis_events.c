@@ -158,6 +158,12 @@ on_refusal(int instance, bool yes)
 }
 
 static void
+on_aof(int instance, svip_ms asked, enum reply_aof aof)
+{
+	redis_record_note(&slot_of(instance)->redis, FACT_AOF, aof, asked);
+}
+
+static void
 on_client_kill_reply(int instance, int n, enum reply_fault fault, const char *text)
 {
 	struct slot *s = &context_get()->slot[instance];
@@ -201,7 +207,8 @@ redis_events_open(void)
 		.writes = on_pause_reply,
 		.ended = on_client_kill_reply,
 		.demoted = on_demoted,
-		.refused = on_refusal };
+		.refused = on_refusal,
+		.aof = on_aof };
 	const struct context *d = context_get();
 
 	return redis_server_init(d->loop, d->set, &owner);

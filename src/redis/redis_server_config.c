@@ -120,7 +120,7 @@ on_setting(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 	if (config_result(reply) == CONFIG_NO_ANSWER)
 		return;
 	((redis_server_setting *)(uintptr_t)tag)(
-	    l->instance, length >= 0 && length < SETTING_MAX ? value : NULL);
+	    l->instance, asked, length >= 0 && length < SETTING_MAX ? value : NULL);
 }
 
 int

@@ -35,6 +35,16 @@ redis_server_log_state(struct link *l, bool up, const char *word, const char *er
 		log_warning("redis %s: %s: %s", svip_host_shown(&l->host), word, error);
 }
 
+static void
+report_aof(const struct link *l, const struct redisReply *reply, svip_ms asked)
+{
+	enum reply_aof aof = replication_reply_aof(reply);
+
+	if (l->set->owner->aof != NULL &&
+	    (aof != AOF_UNKNOWN || replication_reply_forbidden(reply)))
+		l->set->owner->aof(l->instance, asked, aof);
+}
+
 /*
  * Handles INFO persistence. A Redis that is loading refuses clients, but ROLE may already say
  * master. An error tells nothing, so the next ROLE comes with this question again.
@@ -46,6 +56,7 @@ on_loading(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 
 	if (reply == NULL)
 		return;
+	report_aof(l, reply, asked);
 	l->loading_hidden = replication_reply_forbidden(reply);
 	if (l->loading_hidden)
 		l->no_aof = false;
@@ -54,7 +65,7 @@ on_loading(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 	l->loaded = !replication_reply_loading(reply);
 	/* Redis reports aof_enabled:0 while it loads its append-only file. */
 	if (l->loaded)
-		l->no_aof = replication_reply_volatile(reply);
+		l->no_aof = replication_reply_aof(reply) == AOF_OFF;
 }
 
 static void
@@ -146,6 +157,7 @@ on_info(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 	enum reply_fault fault = replication_reply_info(reply, &info);
 	char text[REPLY_TEXT_MAX];
 
+	report_aof(l, reply, asked);
 	info.min_replicas = l->min_replicas;
 	markup_set_server(info.server, MARKUP_LOCAL);
 	l->info_denied = fault == REPLY_NO_AUTH || fault == REPLY_NO_PERMISSION;

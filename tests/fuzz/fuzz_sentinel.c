@@ -145,7 +145,7 @@ check_server(const struct redisReply *r)
 	check_text(writes.policy, sizeof(writes.policy));
 	MUST(writes.aof || !writes.aof_error);
 	check_upstream(&upstream);
-	if (replication_reply_loading(r) || replication_reply_volatile(r) ||
+	if (replication_reply_loading(r) || replication_reply_aof(r) != AOF_UNKNOWN ||
 	    replication_reply_lonely(r))
 		MUST(r->type == REDIS_REPLY_STATUS || r->type == REDIS_REPLY_STRING);
 	MUST(replication_reply_forbidden(r) || !readiness_reply_unknown_command(r));

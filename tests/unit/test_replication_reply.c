@@ -647,16 +647,37 @@ holds_for(bool (*question)(const struct redisReply *), const char *bytes)
 }
 
 static void
+a_load_or_an_error_says_nothing_of_the_append_only_file(void **state)
+{
+	static const struct {
+		const char *bytes;
+		enum reply_aof aof;
+	} cases[] = {
+		{ "+aof_enabled:1\r\n", AOF_ON },
+		{ "$39\r\naof_enabled:1\naof_last_write_status:err\r\n", AOF_FAILING },
+		{ "$39\r\naof_enabled:0\naof_last_write_status:err\r\n", AOF_OFF },
+		{ "$23\r\nloading:1\naof_enabled:0\r\n", AOF_UNKNOWN },
+		{ "$29\r\nasync_loading:1\naof_enabled:0\r\n", AOF_UNKNOWN },
+		{ "+loading:0\r\n", AOF_UNKNOWN },
+		{ "-aof_enabled:0\r\n", AOF_UNKNOWN },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct redisReply *reply = parse(cases[i].bytes, strlen(cases[i].bytes));
+
+		assert_non_null(reply);
+		assert_int_equal(replication_reply_aof(reply), cases[i].aof);
+		resp_free(reply);
+	}
+}
+
+static void
 a_risk_is_reported_only_when_info_says_so(void **state)
 {
 	assert_true(holds_for(replication_reply_lonely, "+min_slaves_good_slaves:0\r\n"));
 	assert_false(holds_for(replication_reply_lonely, "+min_slaves_good_slaves:1\r\n"));
 	assert_false(holds_for(replication_reply_lonely, "+role:master\r\n"));
 	assert_false(holds_for(replication_reply_lonely, "-min_slaves_good_slaves:0\r\n"));
-	assert_true(holds_for(replication_reply_volatile, "+aof_enabled:0\r\n"));
-	assert_false(holds_for(replication_reply_volatile, "+aof_enabled:1\r\n"));
-	assert_false(holds_for(replication_reply_volatile, "+loading:0\r\n"));
-	assert_false(holds_for(replication_reply_volatile, "-aof_enabled:0\r\n"));
 	assert_false(
 	    replication_reply_forbidden(&(struct redisReply){ .type = REDIS_REPLY_ERROR }));
 }
@@ -765,6 +786,7 @@ main(void)
 		cmocka_unit_test(info_tells_of_keys_persistence_and_the_link),
 		cmocka_unit_test(an_entry_without_an_age_is_no_hidden_replica),
 		cmocka_unit_test(an_incomplete_reply_leaves_nothing_to_free),
+		cmocka_unit_test(a_load_or_an_error_says_nothing_of_the_append_only_file),
 		cmocka_unit_test(a_risk_is_reported_only_when_info_says_so),
 		cmocka_unit_test(only_a_replica_can_be_dead),
 		cmocka_unit_test(optional_fields_of_a_candidate_are_read_or_have_defaults),
