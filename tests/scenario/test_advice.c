@@ -1271,3 +1271,20 @@ STORY(advice_aborts_the_failover_command_of_a_master_that_has_been_replaced)
 	run(45000);
 	SAYS(svipctl_health(A), "SVIPD OK");
 }
+
+/* The Sentinels see that Redis down for most of the time, and replace it if they can. */
+SWEEP_BY(a_failover_command_is_named_although_the_sentinels_see_its_redis_down, 0, 3, 1)
+{
+	start(.manual = MANUAL, .down_after_ms = 5000);
+	if (at >= 2)
+		tell_redis(C, "CONFIG SET replica-priority 0");
+	run(11000);
+	fail_over_to_a_dead_host();
+	for (run(15000); elapsed() < 70000; run(1000)) {
+		SAYS(svipctl_status(A), "10.0.0.11 -p 6379 FAILOVER ABORT");
+		SAYS(svipctl_status(C), "10.0.0.11 -p 6379 FAILOVER ABORT");
+	}
+	tell_redis(A, "FAILOVER ABORT");
+	run(30000);
+	CHECK(healthy() && master() == (at >= 2 ? A : C) && lost_writes() == 0);
+}
