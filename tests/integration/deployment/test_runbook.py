@@ -739,4 +739,5 @@ def test_no_redis_is_a_master(make_cluster, product, past):
             host.follows("No Redis is a master", own=own)
         assert served(c, *keys) == chosen.name
     off.switch_on()
+    off.type("$R-cli -e REPLICAOF 10.0.0.12 6379 && $R-cli -e CONFIG REWRITE", own=own)
     whole_again(c, hosts, keys)
