@@ -29,6 +29,7 @@ enum {
 struct links {
 	int n;
 	bool too_many;
+	bool had_alb; /* without a balance-alb bond, no instance needs to search for one */
 	struct rtnl_link link[LINKS_MAX];
 };
 
@@ -249,6 +250,7 @@ put_link(struct links *to, const struct rtnl_link *l)
 {
 	struct rtnl_link *old = find_link(to, l->ifindex);
 
+	to->had_alb |= l->alb;
 	if (old == NULL && to->n < LINKS_MAX)
 		old = &to->link[to->n++];
 	if (old != NULL)
@@ -345,6 +347,34 @@ ifcache_mac(const uint8_t mac[6])
 			return true;
 	}
 	return false;
+}
+
+static uint64_t
+hash_slaves(int bond)
+{
+	uint64_t sum = 0; /* a sum, because the order of the links can change */
+
+	for (int i = 0; i < links->n; i++) {
+		const struct rtnl_link *l = &links->link[i];
+
+		if (l->bond == bond) {
+			const uint64_t state[] = { (uint64_t)l->ifindex, l->bond_link,
+				svip_hash(l->mac, sizeof(l->mac)) };
+
+			sum += svip_hash(state, sizeof(state));
+		}
+	}
+	return sum;
+}
+
+uint64_t
+ifcache_hash_alb_slaves(const uint8_t mac[6])
+{
+	for (int i = 0; links->had_alb && i < links->n; i++) {
+		if (links->link[i].alb && memcmp(links->link[i].mac, mac, 6) == 0)
+			return hash_slaves(links->link[i].ifindex);
+	}
+	return 0;
 }
 
 /* ---- the best source ---- */

@@ -55,6 +55,13 @@ const struct rtnl_link *ifcache_link_named(const char *name);
 bool ifcache_mac(const uint8_t mac[6]);
 
 /*
+ * Returns a hash of the slaves of the balance-alb bond that has this MAC, and of their states, or 0
+ * if there is no such bond or slave. The bond, too, recognises by the MAC whose ARP it balances, so
+ * this covers a VLAN or a bridge on it (rlb_arp_xmit() in the kernel's bond_alb.c).
+ */
+uint64_t ifcache_hash_alb_slaves(const uint8_t mac[6]);
+
+/*
  * Asks the kernel for an interface's index, also by an alternative name. Returns 0 if it is
  * missing.
  */

@@ -88,10 +88,11 @@ packet_socket_shut(struct packet_socket *t)
 }
 
 int
-packet_socket_send(const struct packet_socket *t, int ifindex, const uint8_t *frame, size_t len)
+packet_socket_send(
+    const struct packet_socket *t, int ifindex, uint16_t protocol, const uint8_t *frame, size_t len)
 {
 	const struct sockaddr_ll to = {
-		.sll_family = AF_PACKET, .sll_protocol = htons(t->protocol), .sll_ifindex = ifindex
+		.sll_family = AF_PACKET, .sll_protocol = htons(protocol), .sll_ifindex = ifindex
 	};
 
 	if (sendto(t->fd, frame, len, MSG_DONTWAIT, (const struct sockaddr *)&to, sizeof(to)) !=

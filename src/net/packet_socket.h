@@ -40,8 +40,10 @@ void packet_socket_shut(struct packet_socket *);
 
 /*
  * Sends a frame; call it only after packet_socket_hear(). Returns 0 or -errno. A missing or down
- * interface gives 0, because netlink reports that.
+ * interface gives 0, because netlink reports that. `protocol` is what this host's kernel takes the
+ * frame for, and does not change the frame.
  */
-int packet_socket_send(const struct packet_socket *, int ifindex, const uint8_t *frame, size_t len);
+int packet_socket_send(
+    const struct packet_socket *, int ifindex, uint16_t protocol, const uint8_t *frame, size_t len);
 
 #endif

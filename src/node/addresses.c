@@ -459,7 +459,8 @@ int
 addresses_open(const char **what)
 {
 	static const struct vip_calls calls = { on_held, on_refused, on_clear, on_stuck, on_lost,
-		on_link, on_relinked, announcer_ready, on_locals, on_unreset, on_reset };
+		on_link, on_relinked, announcer_repair_caches, announcer_ready, on_locals,
+		on_unreset, on_reset };
 	const struct context *d = context_get();
 	int rc = vip_init(d->loop, &calls, d->set->observe, d->options.id);
 

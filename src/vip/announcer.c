@@ -54,6 +54,9 @@ struct announcement {
 	svip_ms started;
 	int step; /* the next step of the schedule; n_steps: the refresh */
 	ev_timer timer;
+	bool running; /* between announcer_start() and announcer_stop() */
+	ev_timer repair_timer;
+	int repair_step; /* the next index into repair_ms[] */
 	struct asking ask;
 	/* The questions to the neighbours are still to be repeated, at step ASK_AGAIN. */
 	bool again;
@@ -284,6 +287,76 @@ on_send_announcements(struct ev_loop *loop, ev_timer *w, int revents)
 	arm(a);
 }
 
+/* ---- balance-alb ---- */
+
+/*
+ * The steps after a slave has changed its state. The first waits briefly, because the kernel
+ * notifies before the bond has switched. The bond corrects the neighbours of the host's other
+ * addresses 2 s after the last ARP request that it has sent (RLB_UPDATE_DELAY in bond_alb.c). So
+ * only the first step has ARP requests, and the repeats are replies. The questions come after those
+ * 2 s, also because each one replaces what the bond knows about that neighbour.
+ */
+static const svip_ms repair_ms[] = { 20, 250, 1250, 2500 };
+
+/*
+ * The Sentinels' replies come to the host's own address, and the bond's 2 s are longer than a
+ * lease. This must be a request: the bond would rewrite a reply, and so move all neighbours to one
+ * slave without noting that.
+ */
+static void
+announce_own_address(struct announcement *a)
+{
+	const struct rtnl_address *own = ifcache_own(a->link.ifindex);
+	uint8_t frame[ARP_ND_LEN_MAX];
+
+	if (own != NULL)
+		send_frame(a, frame, arp_nd_ask(a->link.mac, &own->addr, &own->addr, NULL, frame));
+}
+
+static void
+send_arp_replies(struct announcement *a)
+{
+	uint8_t frame[ARP_ND_LEN_MAX];
+
+	for (int i = 0; i < a->n_addr; i++) {
+		if (a->addr[i].family == 4)
+			send_frame(a, frame, arp_nd_arp_reply(a->link.mac, &a->addr[i], frame));
+	}
+}
+
+static void
+on_repair_caches(struct ev_loop *loop, ev_timer *w, int revents)
+{
+	struct announcement *a = w->data;
+	int step = a->repair_step++;
+
+	if (!an.may((int)(a - an.inst)))
+		return;
+	if (step == 0) {
+		send_all(a, true);
+		announce_own_address(a);
+	} else {
+		send_arp_replies(a);
+	}
+	if (step + 1 < (int)(sizeof(repair_ms) / sizeof(repair_ms[0])))
+		clock_alarm(loop, w, repair_ms[step + 1] - repair_ms[step]);
+	else
+		ask_neighbours(a, 4);
+}
+
+void
+announcer_repair_caches(int instance)
+{
+	struct announcement *a = &an.inst[instance];
+
+	if (!a->running)
+		return;
+	a->repair_step = 0;
+	clock_alarm(an.loop, &a->repair_timer, repair_ms[0]);
+}
+
+/* ---- setup, and bursts ---- */
+
 int
 announcer_init(struct ev_loop *loop, const struct set_arp *arp, bool (*may)(int))
 {
@@ -317,7 +390,8 @@ announcer_add(int instance, const char *name)
 
 	*a = (struct announcement){ .name = name, .due = SVIP_NEVER };
 	ev_timer_init(&a->timer, on_send_announcements, 0, 0);
-	a->timer.data = a;
+	ev_timer_init(&a->repair_timer, on_repair_caches, 0, 0);
+	a->timer.data = a->repair_timer.data = a;
 	for (int i = 0; i < SVIP_ADDRESSES_MAX; i++) {
 		if (an.defended[i][instance] != 0) /* left by an earlier instance with this index */
 			an.defended[i][instance] = 0;
@@ -340,6 +414,7 @@ announcer_start(int instance, const struct rtnl_link *link)
 	}
 	a->addr = vip_addresses(instance, &a->n_addr);
 	a->link = *link;
+	a->running = true;
 	a->started = clock_ms();
 	a->step = 0;
 	a->late = !vip_ready(instance);
@@ -390,8 +465,11 @@ announcer_stop(int instance)
 	a->ask.family = 0;
 	a->late = false;
 	a->due = SVIP_NEVER;
-	if (a->name != NULL)
+	a->running = false;
+	if (a->name != NULL) {
 		ev_timer_stop(an.loop, &a->timer);
+		ev_timer_stop(an.loop, &a->repair_timer);
+	}
 }
 
 void

@@ -54,6 +54,13 @@ void announcer_ready(int instance);
  */
 void announcer_defend(int instance, const struct svip_addr *);
 
+/*
+ * Announces again after a slave of a balance-alb bond has changed its state, if a burst is running.
+ * Such a bond gives each neighbour the MAC of one slave. Its own corrections for a virtual address
+ * leave directly on a slave, where the fence must drop them: a former holder sends them, too.
+ */
+void announcer_repair_caches(int instance);
+
 /* Stops the instance's burst. No further frame is sent for it. */
 void announcer_stop(int instance);
 

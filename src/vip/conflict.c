@@ -157,6 +157,7 @@ static void
 probe(const struct watch *w, const struct svip_addr *a)
 {
 	const struct packet_socket *t = &cf.tap[a->family == 6];
+	uint16_t protocol = t->protocol;
 	uint8_t frame[ARP_ND_LEN_MAX];
 	int rc;
 
@@ -164,7 +165,15 @@ probe(const struct watch *w, const struct svip_addr *a)
 		settle(); /* try again to open the socket */
 		return;
 	}
-	rc = packet_socket_send(t, w->ifindex, frame, arp_nd_probe(w->mac, a, frame));
+	/*
+	 * Each ARP request that a balance-alb bond sends postpones all its corrections of the
+	 * neighbours' caches by 2 s, so a probe each second would stop them. The bond does not look
+	 * into a frame that is handed over as plain Ethernet (bond_xmit_alb_slave_get()). Nor does
+	 * the fence, but a probe claims nothing.
+	 */
+	if (a->family == 4 && ifcache_hash_alb_slaves(w->mac) != 0)
+		protocol = ETH_P_802_3;
+	rc = packet_socket_send(t, w->ifindex, protocol, frame, arp_nd_probe(w->mac, a, frame));
 	if (rc != 0)
 		log_seldom(&cf.limit, LOG_EVERY_MS, "conflict watch: probe on interface %d: %s",
 		    w->ifindex, strerror(-rc));

@@ -184,7 +184,8 @@ answer(const struct waiting *w, svip_ms now)
 
 	if (now >= s->until[w->v6] + LATE_MS)
 		return;
-	rc = packet_socket_send(&u.tap[w->v6], s->link.ifindex, w->frame, w->len);
+	rc = packet_socket_send(
+	    &u.tap[w->v6], s->link.ifindex, u.tap[w->v6].protocol, w->frame, w->len);
 	if (rc != 0)
 		complain("ICMP error", rc);
 }

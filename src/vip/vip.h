@@ -27,6 +27,8 @@ struct vip_calls {
 	    int instance, bool up); /* the interface went up or down, appeared or disappeared */
 	/* The interface has a new MAC or index, so the addresses must be announced again. */
 	void (*relinked)(int instance);
+	/* A slave of the balance-alb bond under a held instance has changed its state. */
+	void (*slave_changed)(int instance);
 	void (*ready)(int instance); /* the instance's IPv6 addresses have become reachable */
 	void (*locals)(void);        /* this host's own addresses have changed */
 	/*

@@ -66,7 +66,8 @@ struct vip {
 	 * not logged.
 	 */
 	const char *what;
-	uint8_t mac[6]; /* the interface's last known MAC */
+	uint8_t mac[6];      /* the interface's last known MAC */
+	uint64_t alb_slaves; /* from ifcache_hash_alb_slaves() */
 	char interface[IFNAMSIZ];
 	int ifindex; /* 0: the interface isn't there */
 	char

@@ -23,7 +23,9 @@ vip_refresh_link(int instance, bool first)
 	int ifindex = l != NULL ? l->ifindex : 0;
 	bool up = l != NULL && l->up, moved = p->ifindex != ifindex;
 	bool new_mac = l != NULL && memcmp(p->mac, l->mac, sizeof(p->mac)) != 0;
+	uint64_t old_slaves = p->alb_slaves;
 
+	p->alb_slaves = l != NULL ? ifcache_hash_alb_slaves(l->mac) : 0;
 	if (moved && p->state == VIP_HELD) /* the old interface took the addresses with it */
 		v->dirty = true;
 	p->ifindex = ifindex;
@@ -38,6 +40,8 @@ vip_refresh_link(int instance, bool first)
 		v->call.link(instance, up);
 	} else if (up && p->state == VIP_HELD && (moved || new_mac)) {
 		v->call.relinked(instance);
+	} else if (up && p->state == VIP_HELD && p->alb_slaves != old_slaves) {
+		v->call.slave_changed(instance);
 	}
 }
 

@@ -19,6 +19,9 @@
  */
 enum { LATE_S = 2 };
 
+/* BOND_MODE_ALB. Its header, linux/if_bonding.h, can clash with the C library's net/if.h. */
+enum { MODE_BALANCE_ALB = 6 };
+
 /*
  * Returns a metric above those of normal routes. It differs between neighbouring addresses, so that
  * removing one does not remove the other's route to their subnet.
@@ -230,6 +233,32 @@ read_address(const struct nlmsghdr *nlh, struct rtnl_address *a)
 }
 
 static bool
+is_kind(const struct nlattr *kind, const char *name)
+{
+	return kind != NULL && mnl_attr_get_payload_len(kind) == strlen(name) + 1 &&
+	       memcmp(mnl_attr_get_payload(kind), name, strlen(name) + 1) == 0;
+}
+
+/* Reads IFLA_LINKINFO, whose data depends on the kind of the link and on that of its master. */
+static void
+read_link_info(struct rtnl_link *l, const struct nlattr *info, const struct nlattr *master)
+{
+	const struct nlattr *kind = nl_inside(info, IFLA_INFO_KIND);
+	const struct nlattr *master_kind = nl_inside(info, IFLA_INFO_SLAVE_KIND);
+	uint8_t mode = 0;
+
+	if (is_kind(kind, "bond"))
+		nl_get(nl_inside(nl_inside(info, IFLA_INFO_DATA), IFLA_BOND_MODE), &mode,
+		    sizeof(mode));
+	l->alb = mode == MODE_BALANCE_ALB;
+	if (is_kind(master_kind, "bond")) {
+		nl_get(master, &l->bond, sizeof(l->bond));
+		nl_get(nl_inside(nl_inside(info, IFLA_INFO_SLAVE_DATA), IFLA_BOND_SLAVE_MII_STATUS),
+		    &l->bond_link, sizeof(l->bond_link));
+	}
+}
+
+static bool
 read_link(const struct nlmsghdr *nlh, struct rtnl_info *info)
 {
 	const struct nlattr *attr[NL_TYPES];
@@ -256,6 +285,7 @@ read_link(const struct nlmsghdr *nlh, struct rtnl_info *info)
 		    len < IFNAMSIZ ? len : IFNAMSIZ - 1);
 	}
 	nl_get(attr[IFLA_ADDRESS], l->mac, sizeof(l->mac));
+	read_link_info(l, attr[IFLA_LINKINFO], attr[IFLA_MASTER]);
 	return true;
 }
 

@@ -30,6 +30,9 @@ struct rtnl_link {
 	bool up; /* IFF_UP and IFF_RUNNING: carrier is there */
 	bool ethernet;
 	uint8_t mac[6];
+	bool alb;          /* it is a bond in the mode balance-alb */
+	int bond;          /* the index of the bond whose slave it is; 0: none */
+	uint8_t bond_link; /* its state as that bond sees it: BOND_LINK_* */
 };
 
 /* Another host on a link, from the kernel's cache. */

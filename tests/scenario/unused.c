@@ -158,6 +158,11 @@ announcer_ready(int instance)
 }
 
 void
+announcer_repair_caches(int instance)
+{
+}
+
+void
 announcer_stop(int instance)
 {
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* rtnetlink messages: what is built reads back, and no length is trusted. */
 #include <errno.h>
+#include <libmnl/libmnl.h>
 #include <linux/if_addr.h>
 #include <linux/ip.h>
 #include <linux/neighbour.h>
@@ -209,6 +210,43 @@ a_port_that_leaves_a_bridge_is_no_link_that_goes(void **state)
 	m.ifi.ifi_family = AF_BRIDGE;
 	assert_true(rtnl_parse(&m, sizeof(m), see, NULL));
 	assert_int_equal(seen.kind, RTNL_OTHER);
+}
+
+/* Reads link 3, whose master is link 9. Its data has `value` as a bond's mode and slave state. */
+static struct rtnl_link
+read_link_of_kind(const char *kind, const char *master_kind, uint8_t value)
+{
+	_Alignas(8) char buf[256] = "";
+	struct nlmsghdr *m = mnl_nlmsg_put_header(buf);
+	struct ifinfomsg *ifi = mnl_nlmsg_put_extra_header(m, sizeof(*ifi));
+	struct nlattr *info, *data;
+
+	m->nlmsg_type = RTM_NEWLINK;
+	ifi->ifi_index = 3;
+	mnl_attr_put_u32(m, IFLA_MASTER, 9);
+	info = mnl_attr_nest_start(m, IFLA_LINKINFO);
+	mnl_attr_put_strz(m, IFLA_INFO_KIND, kind);
+	data = mnl_attr_nest_start(m, IFLA_INFO_DATA);
+	mnl_attr_put_u8(m, IFLA_BOND_MODE, value);
+	mnl_attr_nest_end(m, data);
+	mnl_attr_put_strz(m, IFLA_INFO_SLAVE_KIND, master_kind);
+	data = mnl_attr_nest_start(m, IFLA_INFO_SLAVE_DATA);
+	mnl_attr_put_u8(m, IFLA_BOND_SLAVE_MII_STATUS, value);
+	mnl_attr_nest_end(m, data);
+	mnl_attr_nest_end(m, info);
+	assert_true(rtnl_parse(buf, m->nlmsg_len, see, NULL));
+	return seen.link;
+}
+
+static void
+a_bond_and_its_slaves_are_recognised_by_their_kind(void **state)
+{
+	assert_true(read_link_of_kind("bond", "bridge", 6).alb);
+	assert_false(read_link_of_kind("bond", "bridge", 5).alb);
+	assert_false(read_link_of_kind("vlan", "bond", 6).alb);
+	assert_int_equal(read_link_of_kind("veth", "bond", 2).bond, 9);
+	assert_int_equal(read_link_of_kind("veth", "bond", 2).bond_link, 2);
+	assert_int_equal(read_link_of_kind("bond", "bridge", 2).bond, 0);
 }
 
 static void
@@ -875,6 +913,7 @@ main(void)
 		cmocka_unit_test(an_address_that_goes_takes_no_other_ones_route),
 		cmocka_unit_test(a_port_that_leaves_a_bridge_is_no_link_that_goes),
 		cmocka_unit_test(a_wireless_event_is_no_news_of_the_link),
+		cmocka_unit_test(a_bond_and_its_slaves_are_recognised_by_their_kind),
 		cmocka_unit_test(an_error_keeps_its_number),
 		cmocka_unit_test(the_end_of_a_dump_says_whether_it_went_well),
 		cmocka_unit_test(dumps_are_asked_for_and_told_apart_when_they_are_not_consistent),
