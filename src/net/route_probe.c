@@ -14,7 +14,7 @@
 #include "wire/nl_msg.h"
 
 int
-route_probe(const struct svip_addr *addr)
+route_probe(const struct svip_addr *addr, int vrf)
 {
 	const struct rtmsg question = { .rtm_family = addr->family == 4 ? AF_INET : AF_INET6,
 		.rtm_dst_len = addr->family == 4 ? 32 : 128 };
@@ -29,6 +29,8 @@ route_probe(const struct svip_addr *addr)
 	if (fd < 0)
 		return 0;
 	mnl_attr_put(out, RTA_DST, svip_addr_len(addr), addr->bytes);
+	if (vrf != 0)
+		mnl_attr_put_u32(out, RTA_OIF, (uint32_t)vrf);
 	n = netlink_send(fd, buf, out->nlmsg_len) ?: netlink_read(fd, buf, sizeof(buf));
 	close(fd);
 	answer = n > 0 ? nl_next(&in, &(size_t){ (size_t)n }) : NULL;

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "client_probe.h"
 #include "cluster/master.h"
 #include "events.h"
 #include "failover/failover.h"
@@ -199,6 +200,7 @@ keep_watch(int instance, const struct trigger *t, svip_ms now)
 	    now - w->vip.probe.began < CALM_PROBE_MS)
 		return;
 	probe(&w->host, &addr, host.port, host_probe_ms(t, w, now), now);
+	w->vip.probe.vrf = client_probe_choose_vrf(instance, &d->slot[instance].conf->address[0]);
 	probe(&w->vip, &d->slot[instance].conf->address[0], host.port, PROBE_MS, now);
 }
 

@@ -205,9 +205,24 @@ on_down(struct probe *p, enum rconn_why why, const char *text)
 	}
 }
 
+int
+client_probe_choose_vrf(int instance, const struct svip_addr *addr)
+{
+	const struct rtnl_link *link = vip_link(instance), *out;
+	int via;
+
+	if (link == NULL || link->vrf == 0)
+		return 0;
+	/* Check where the route leads, because a lookup that fails goes on in the main table. */
+	via = route_probe(addr, link->vrf);
+	out = ifcache_link(via);
+	return via == ROUTE_PROBE_LOCAL || (out != NULL && out->vrf == link->vrf) ? link->vrf : 0;
+}
+
 struct target {
 	struct svip_addr addr;
 	uint16_t port;
+	int vrf;
 };
 
 /*
@@ -225,7 +240,8 @@ choose_target(const struct context *d, struct slot *slot, struct target *to)
 
 	if (own->address >= conf->n_addresses)
 		own->address = 0;
-	via = route_probe(&conf->address[own->address]);
+	to->vrf = client_probe_choose_vrf((int)(slot - d->slot), &conf->address[own->address]);
+	via = route_probe(&conf->address[own->address], to->vrf);
 	/*
 	 * If one address seems to belong on another interface, the others prove nothing about it.
 	 */
@@ -246,6 +262,7 @@ choose_target(const struct context *d, struct slot *slot, struct target *to)
 	}
 	to->addr = d->set->node[slot->clients.holder];
 	to->port = conf->fenced_port;
+	to->vrf = 0;
 	for (int i = 0; i < conf->n_addresses; i++) {
 		if (conf->address[i].family == to->addr.family)
 			return true;
@@ -267,6 +284,7 @@ ask(struct context *d, int instance)
 		return;
 	}
 	c.slot = instance;
+	c.probe.vrf = to.vrf;
 	c.ponged = false;
 	c.began = clock_ms();
 	c.idle_until = 0;

@@ -24,6 +24,13 @@ client_probe_period_ms(bool auto_failover)
 	return auto_failover ? CLIENT_PROBE_OFTEN_MS : CLIENT_PROBE_EVERY_MS;
 }
 
+/*
+ * Returns the VRF in which to probe this address of the instance, for tcp_connect(). That is the
+ * VRF of its interface, if it has a route there. A standby may have none, and reach the address
+ * through a router outside the VRF.
+ */
+int client_probe_choose_vrf(int instance, const struct svip_addr *);
+
 /* Starts a probe if one is due. Call it with each heartbeat. */
 void client_probe_tick(void);
 void client_probe_soon(void); /* makes every instance's probe due */

@@ -47,7 +47,7 @@ send_if_allowed(const struct tickle *t)
 	    clock_ms() - max_ms(slot->announced_at, slot->mover.own.arrived) > TICKLE_WINDOW_MS)
 		return;
 	slot->tickles_left--;
-	rc = tickle_send(t, vip_link(s)->ifindex);
+	rc = tickle_send(t, vip_link(s)->ifindex, vip_link(s)->vrf);
 	if (rc == 0)
 		slot->tickles++;
 	else

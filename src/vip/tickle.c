@@ -46,7 +46,7 @@ put_control(struct msghdr *m, int level, int type, const void *data, size_t len)
 }
 
 int
-tickle_send(const struct tickle *t, int ifindex)
+tickle_send(const struct tickle *t, int ifindex, int vrf)
 {
 	const struct conn *c = &t->conn;
 	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(struct in6_pktinfo))] = "";
@@ -73,10 +73,12 @@ tickle_send(const struct tickle *t, int ifindex)
 
 		if (IN6_IS_ADDR_LINKLOCAL(&to6->sin6_addr))
 			to6->sin6_scope_id = (uint32_t)ifindex;
+		else
+			info.ipi6_ifindex = (unsigned)vrf;
 		memcpy(&info.ipi6_addr, c->server.addr.bytes, sizeof(info.ipi6_addr));
 		put_control(&m, IPPROTO_IPV6, IPV6_PKTINFO, &info, sizeof(info));
 	} else {
-		struct in_pktinfo info = { .ipi_ifindex = 0 };
+		struct in_pktinfo info = { .ipi_ifindex = vrf };
 
 		memcpy(&info.ipi_spec_dst, c->server.addr.bytes, sizeof(info.ipi_spec_dst));
 		put_control(&m, IPPROTO_IP, IP_PKTINFO, &info, sizeof(info));

@@ -18,8 +18,9 @@ struct tickle {
 
 /*
  * Sends a tickle ACK to the connection's client, from the server's address and port, routed like
- * the server's own packets. ifindex is used for a link-local client. Returns 0 or -errno.
+ * the server's own packets. ifindex is used for a link-local client. vrf is that interface's VRF,
+ * or 0. Returns 0 or -errno.
  */
-int tickle_send(const struct tickle *, int ifindex);
+int tickle_send(const struct tickle *, int ifindex, int vrf);
 
 #endif

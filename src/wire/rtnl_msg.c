@@ -256,6 +256,10 @@ read_link_info(struct rtnl_link *l, const struct nlattr *info, const struct nlat
 		nl_get(nl_inside(nl_inside(info, IFLA_INFO_SLAVE_DATA), IFLA_BOND_SLAVE_MII_STATUS),
 		    &l->bond_link, sizeof(l->bond_link));
 	}
+	if (is_kind(kind, "vrf"))
+		l->vrf = l->ifindex;
+	else if (is_kind(master_kind, "vrf"))
+		nl_get(master, &l->vrf, sizeof(l->vrf));
 }
 
 static bool

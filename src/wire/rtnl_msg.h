@@ -33,6 +33,7 @@ struct rtnl_link {
 	bool alb;          /* it is a bond in the mode balance-alb */
 	int bond;          /* the index of the bond whose slave it is; 0: none */
 	uint8_t bond_link; /* its state as that bond sees it: BOND_LINK_* */
+	int vrf;           /* the index of the VRF that it is, or is in; 0: none */
 };
 
 /* Another host on a link, from the kernel's cache. */

@@ -63,3 +63,24 @@ class Bonded(Cluster):
         ip(f"link set {name}{'b' * card} {state}", ns=self.switch)
         netns.eventually(lambda: self._link_info(name, f"p{card}")["info_slave_data"]["mii_status"] == state.upper(),
                          f"the bond of {name} takes p{card} to be {state}")
+
+
+class InVrf(Cluster):
+    """eth0 is a VLAN with the clients' networks, 10.78.0.0/24 and fd78::/64. On the nodes it is in a VRF, and they talk outside of that."""
+
+    def __init__(self, **options):
+        need_links("vrf table 10", "vlan id 7")
+        super().__init__(**options)
+
+    def up(self):
+        super().up()
+        for name, host in self.hosts.items():
+            ip4, ip6 = host.ip4.replace("77", "78"), host.ip6.replace("77", "78")
+            ip("link set eth0 down", "link set eth0 name trunk up", ns=host.ns)
+            ip("link add link trunk name eth0 type vlan id 7", ns=host.ns)
+            if name in self.nodes:
+                ip("link add blue up type vrf table 10", "link set eth0 master blue", ns=host.ns)
+                netns.run(host.ns, "sysctl", "net.ipv4.tcp_l3mdev_accept=1")
+            else:
+                host.ip4, host.ip6 = ip4, ip6
+            ip("link set eth0 up", f"addr add {ip4}/24 dev eth0", f"addr add {ip6}/64 dev eth0 nodad", ns=host.ns)

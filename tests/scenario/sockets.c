@@ -259,7 +259,7 @@ vip_network(int instance)
 }
 
 int
-route_probe(const struct svip_addr *addr)
+route_probe(const struct svip_addr *addr, int vrf)
 {
 	return net_holder() == this_host ? ROUTE_PROBE_LOCAL : 0;
 }

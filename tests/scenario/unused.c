@@ -211,7 +211,7 @@ unreachable_idle(void)
 }
 
 int
-tickle_send(const struct tickle *arg, int ifindex)
+tickle_send(const struct tickle *arg, int ifindex, int vrf)
 {
 	return 0;
 }

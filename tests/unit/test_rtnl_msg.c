@@ -250,6 +250,14 @@ a_bond_and_its_slaves_are_recognised_by_their_kind(void **state)
 }
 
 static void
+a_link_has_the_vrf_that_it_is_or_is_in(void **state)
+{
+	assert_int_equal(read_link_of_kind("vlan", "vrf", 0).vrf, 9);
+	assert_int_equal(read_link_of_kind("vrf", "", 0).vrf, 3);
+	assert_int_equal(read_link_of_kind("vlan", "bridge", 0).vrf, 0);
+}
+
+static void
 an_error_keeps_its_number(void **state)
 {
 	struct {
@@ -914,6 +922,7 @@ main(void)
 		cmocka_unit_test(a_port_that_leaves_a_bridge_is_no_link_that_goes),
 		cmocka_unit_test(a_wireless_event_is_no_news_of_the_link),
 		cmocka_unit_test(a_bond_and_its_slaves_are_recognised_by_their_kind),
+		cmocka_unit_test(a_link_has_the_vrf_that_it_is_or_is_in),
 		cmocka_unit_test(an_error_keeps_its_number),
 		cmocka_unit_test(the_end_of_a_dump_says_whether_it_went_well),
 		cmocka_unit_test(dumps_are_asked_for_and_told_apart_when_they_are_not_consistent),

@@ -21,7 +21,7 @@ static struct slot *slot;
 static int sent;
 
 int
-tickle_send(const struct tickle *t, int ifindex)
+tickle_send(const struct tickle *t, int ifindex, int vrf)
 {
 	sent++;
 	return 0;
