@@ -22,6 +22,7 @@ AWAY = 10                   # a partition or a reboot outlasts down-after-millis
 CALM = 10                   # seconds of load before the event in which an address shouldn't move
 INFO_PERIOD = 10            # seconds between Sentinel's polls of a replica
 LOADING = 15                # seconds that a restarted replica needs for its snapshot
+RESET_LOAD = 20             # seconds that the master needs for its snapshot after a reset
 SAVING = 40                 # seconds that a replica needs to write its snapshot
 STALL = 10                  # seconds for which the storage stalls
 SERVED = 20                 # ms between two acknowledgements up to which a client is served
@@ -119,6 +120,22 @@ def load_slowly(c):
     c.start_redis("h3")
 
 
+def prepare_long_load(c):
+    """The master saves a snapshot that it will load slowly at its next start."""
+    call(c, "h1", "MSET", *(word for i in range(5000) for word in (f"old:{i}", os.urandom(50).hex())))
+    call(c, "h1", "SAVE")
+    delay_us = RESET_LOAD * 10**6 // call(c, "h1", "DBSIZE")
+    with open(directory(c, "h1") / "redis.conf", "a") as conf:
+        conf.write(f"key-load-delay {delay_us}\nloading-process-events-interval-bytes 1024\n")
+
+
+def reset(c):
+    """The host is back at once, as a container is."""
+    c.power_off("h1")
+    time.sleep(0.5)
+    c.boot("h1")
+
+
 def save_slowly(c):
     """Both replicas begin a snapshot that outlasts the failover, so the one that is promoted has a forked child."""
     call(c, "h1", "MSET", *(word for i in range(1000) for word in (f"old:{i}", i)))
@@ -198,6 +215,7 @@ SCENES = {
     "away-empty-limit": (power, "power is off for 40 s, replicas empty, max-data-loss", lambda c: c.boot("h1"), False),
     "cut": (short_cut, "a cut of 5 s", None, False),
     "cold-start": (cold_start, "cold start, the master 10 s late", None, False),
+    "reset": (reset, f"the master's host is reset, and loads for {RESET_LOAD} s", None, False),
     "power": (power, "power loss", None, True),
     "power-loading": (power, "power loss while a replica loads, min-replicas-to-write", None, True),
     "power-stall": (stall, f"power loss, and the storage stalls for {STALL} s", None, True),
@@ -206,12 +224,12 @@ SCENES = {
     "reboot": (shut_down, "reboot", lambda c: c.boot("h1"), True),
     "planned": (planned, "planned switchover", None, True),
     "planned-saving": (planned, "planned switchover while the replicas save", None, True),
-    "manager-kill": (manager_kill, "the manager is killed", None, False),
+    "manager-kill": (manager_kill, "the manager is killed, and nothing restarts it", None, False),
     "sentinels-down": (sentinels_down, "two Sentinels are down", None, False),
 }
 # What happens 3 s before the event.
 BEFORE = {"restart-behind": fall_behind, "restart-empty": rebuild, "away-empty": rebuild_late, "away-empty-limit": rebuild_late,
-          "power-loading": load_slowly, "kill-saving": save_slowly, "planned-saving": save_slowly}
+          "power-loading": load_slowly, "kill-saving": save_slowly, "planned-saving": save_slowly, "reset": prepare_long_load}
 AOF = ("restart-behind", "restart-empty", "away-empty", "away-empty-limit", "cold-start")  # so that waiting for the master keeps all data
 KEYS = {"away-empty-limit": {"max-data-loss": '"10s"'}}  # of svipd.conf
 OPTIONS = {"power-loading": {"redis": "min-replicas-to-write 1\n"}, "power-stall": {"slow_disk": True}}  # of Way
