@@ -15,7 +15,9 @@
 #include "vip/vip.h"
 
 static struct vip_calls call;
-static struct rtnl_link interface = { 2, "eth0", true, true, { 2, 0, 0, 0, 0, 1 } };
+static struct rtnl_link interface = {
+	.ifindex = 2, .name = "eth0", .up = true, .ethernet = true, .mac = { 2, 0, 0, 0, 0, 1 }
+};
 static int instance = -1;
 static bool held, going, observes, resets;
 static ev_io news;
