@@ -98,10 +98,22 @@ the_strongest_evidence_names_the_server(void **state)
 	assert_int_equal(markup_get_server(), MARKUP_VALKEY);
 }
 
+static void
+a_time_limit_leaves_room_for_the_password_prompt(void **state)
+{
+	static const struct set_auth none, user = { .user = "svipd" },
+	                                   password = { .password = "x" };
+
+	assert_string_equal(markup_timeout(&none), "timeout 5 ");
+	assert_string_equal(markup_timeout(&user), "timeout --foreground 20 ");
+	assert_string_equal(markup_timeout(&password), "timeout --foreground 20 ");
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_time_limit_leaves_room_for_the_password_prompt),
 		cmocka_unit_test(json_has_plain_text_and_a_list_of_commands),
 		cmocka_unit_test(advice_of_an_older_svipd_is_kept_in_one_piece),
 		cmocka_unit_test(no_command_is_given_unless_all_are_whole_and_exact),

@@ -188,6 +188,27 @@ def test_a_master_that_is_out_of_memory(cluster):
     wait_ready(c)
 
 
+def test_a_full_master_is_handed_over_as_advised(cluster):
+    c = cluster
+    redis(c, "h1", "SETRANGE", "big", "5000000", "x")
+    for name in "h2", "h1":
+        redis(c, name, "CONFIG", "SET", "maxmemory", "3mb")
+    command = f"handover mymaster --to {c.address('h3')}"
+    eventually(lambda: command in causes(c, "h1").get("writes-oom", {}).get("next", ""), "a handover is advised", every=0.5, patience=45)
+    done = c.svipctl("h1", *command.split(), timeout=60)
+    assert done.returncode == 0, done.stdout
+    assert redis(c, "h3", "SET", "more", "x") == "OK"
+
+
+def test_the_advice_for_a_redis_that_hangs_shows_its_state(cluster):
+    c = cluster
+    c.signal("h3", signal.SIGSTOP, "redis-6379")
+    reported(c, "redis-error", "kill -CONT", on=["h3"])
+    command, = causes(c, "h3")["redis-error"]["next_commands"]
+    assert re.search(rf"\b{c.hosts['h3'].procs['redis-6379'].pid} T", run(None, "sh", "-c", command))
+    c.signal("h3", signal.SIGCONT, "redis-6379")
+
+
 @pytest.mark.parametrize("options", [(), ("TIMEOUT", 100, "FORCE")], ids=["waiting", "forced"])
 def test_a_failover_command_whose_target_hangs(make_cluster, options):
     """With FORCE, the master is a replica already, but REPLICAOF NO ONE would be refused."""
