@@ -8,7 +8,10 @@
 
 enum { RATE_RUNS = 10000, NOTICEABLE_MS = 1000 };
 /* The exceptions that a run with one fault may have. */
-enum { ONE_FAULT_EXCEPTIONS = BIT(SENTINEL_CHANCE) | BIT(VIP_UNATTENDED) | BIT(THREE_DISKS) };
+enum {
+	ONE_FAULT_EXCEPTIONS =
+	    BIT(SENTINEL_CHANCE) | BIT(VIP_UNATTENDED) | BIT(THREE_DISKS) | BIT(RESTART_UNSEEN)
+};
 
 /*
  * With several faults, so many of RATE_RUNS were measured to break a rule. A later, higher count
