@@ -19,14 +19,14 @@ static void
 on_info(int instance, svip_ms asked, const struct replication_info *info, enum reply_fault fault,
     const char *text)
 {
-	if (sample_of(instance)->run_id != 0)
+	if (slot_of(instance)->redis.run_id != 0)
 		sentinel_poll(context_get()->sentinels, instance);
 }
 
 static void
 read_if_due(int instance)
 {
-	if (sample_of(instance)->run_id == 0 && clock_ms() >= master_of(instance)->run_id_due &&
+	if (slot_of(instance)->redis.run_id == 0 && clock_ms() >= master_of(instance)->run_id_due &&
 	    sample_request(instance, SVIP_LONG_AGO, on_info) == 0)
 		master_of(instance)->run_id_due = clock_ms() + RETRY_MS;
 }
@@ -66,7 +66,7 @@ named_master_is_own(int instance, const struct svip_host *host, uint64_t run_id)
 	read_if_due(instance);
 	if (sample_had_run_id(instance, run_id))
 		return true;
-	if (run_id == 0 || sample_of(instance)->run_id == 0)
+	if (run_id == 0 || slot_of(instance)->redis.run_id == 0)
 		return resolves_here;
 	if (resolves_here)
 		redis_note_name(instance, host, NAME_OTHER_REDIS);

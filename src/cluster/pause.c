@@ -21,7 +21,7 @@ is_left_behind(int instance)
 	const struct context *d = context_get();
 	struct master_view named = context_master(instance, clock_ms());
 
-	return named.majority && !named.me && !d->slot[instance].redis_replica &&
+	return named.majority && !named.me && d->slot[instance].redis.role != ROLE_REPLICA &&
 	       d->slot[instance].may_not_demote;
 }
 
@@ -92,7 +92,7 @@ pause_resume_if_due(int instance)
 	if (unpause(context_get()->redis, instance, is_left_behind(instance)) == 0)
 		p->expires = min_ms(p->expires, clock_ms());
 	/* Without a connection, try again for as long as the pause can last. */
-	p->resume = !context_get()->slot[instance].redis_refused && clock_ms() < p->expires;
+	p->resume = !context_get()->slot[instance].redis.refused && clock_ms() < p->expires;
 }
 
 svip_ms

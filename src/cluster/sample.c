@@ -12,17 +12,20 @@
 #include "runtime/context.h"
 
 static void
-keep(struct sampler *m, svip_ms asked, const struct replication_info *info)
+keep(int instance, svip_ms asked, const struct replication_info *info)
 {
+	struct sampler *m = &master_of(instance)->sampler;
+	uint64_t run_id = replication_run_id(info);
+
 	m->last.asked = asked;
 	m->last.upstream = info->master ? 0 : svip_host_id(&info->upstream);
 	dataset_read(&m->last.data, info);
 	if (info->run_id[0] == '\0')
 		return;
-	m->last.run_id = replication_run_id(info);
-	if (m->last.run_id != m->run_id[0])
+	redis_record_note(&slot_of(instance)->redis, FACT_RUN_ID, run_id, asked);
+	if (run_id != m->run_id[0])
 		memmove(&m->run_id[1], &m->run_id[0], sizeof(m->run_id) - sizeof(m->run_id[0]));
-	m->run_id[0] = m->last.run_id;
+	m->run_id[0] = run_id;
 }
 
 static void
@@ -36,7 +39,7 @@ on_info(int instance, svip_ms asked, const struct replication_info *info, enum r
 		return;
 	n = ++m->answered;
 	if (fault == REPLY_FINE)
-		keep(m, asked, info);
+		keep(instance, asked, info);
 	for (struct sample_reader *r = m->reader; r < m->reader + READERS_MAX; r++) {
 		if (n < r->first || n > r->last)
 			continue;
@@ -115,6 +118,7 @@ sample_connection(int instance)
 	struct sampler *m = &master_of(instance)->sampler;
 
 	m->last = (struct sample){ 0 };
+	redis_record_note(&slot_of(instance)->redis, FACT_RUN_ID, 0, clock_ms());
 	m->sent = m->answered = 0;
 	memset(m->reader, 0, sizeof(m->reader));
 }

@@ -9,7 +9,6 @@
 /* What the last valid reply on the present connection has shown. All zero: there was none. */
 struct sample {
 	svip_ms asked;     /* when the INFO was sent */
-	uint64_t run_id;   /* hashed as in struct replication_candidate; 0: not reported */
 	uint64_t upstream; /* svip_host_id() of a replica's master; 0 for a master */
 	struct dataset data;
 };

@@ -368,7 +368,7 @@ cause_replica_upstream(struct cause *c)
 	struct svip_addr a;
 	bool follows_other, missing;
 
-	if (!c->slot->redis_replica || follows->id == 0)
+	if (c->slot->redis.role != ROLE_REPLICA || follows->id == 0)
 		return false;
 	named = report_master(c->report, c->index);
 	follows_other = named.majority && !named.me && named.id != follows->id;

@@ -162,7 +162,7 @@ cause_redis_replica(struct cause *c)
 	     would = c->in->reason == WHY_REDIS_GONE ||
 	             (c->in->state == CORE_FAULT && c->in->reason == WHY_REDIS_NOT_MASTER);
 
-	if ((!holds && !would) || !c->in->role_other || c->slot->redis_refused)
+	if ((!holds && !would) || !c->in->role_other || c->slot->redis.refused)
 		return false;
 	c->local = true;
 	if (c->slot->readiness.demoted)

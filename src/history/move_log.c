@@ -122,7 +122,7 @@ note_release(const struct context *d, int instance, int last, svip_ms now)
 	w->until = self ? now : d->core.peer[last].heard;
 	if (self)
 		since = min_ms(since, pause_since(instance) ?: now);
-	if (self && d->slot[instance].redis_refused)
+	if (self && d->slot[instance].redis.refused)
 		since = min_ms(since, d->slot[instance].redis_error_since);
 	/* A refusal that began with the hold counts for the previous move. */
 	w->unwritable_ms = max_ms(w->until - max_ms(since, w->since + w->move.refused_ms), 0);
@@ -329,7 +329,8 @@ look(int instance, svip_ms now)
 	int self = d->core.conf.self, holder = core_holder(&d->core, instance, now), last;
 
 	loss_watch_look(instance, now);
-	if (d->slot[instance].redis_replica) /* its data now comes from another master */
+	/* A replica's data comes from another master. */
+	if (d->slot[instance].redis.role == ROLE_REPLICA)
 		w->restarted = false;
 	last = svip_addr_find(&w->holder, d->set->node, d->set->n_nodes);
 	/*

@@ -13,15 +13,13 @@ enum { RECENT_MS = 10000 };
 static enum node_redis
 own_redis(const struct instance *in, const struct slot *slot)
 {
-	const char *error = slot->errors->redis_error;
-
-	if (slot->redis_refused)
+	if (slot->redis.refused)
 		return NODE_REDIS_STOPPED;
 	if (in->role_refused)
 		return NODE_REDIS_UNKNOWN;
-	if (strncasecmp(error, "loading", 7) == 0)
+	if (slot->redis.role == ROLE_LOADING)
 		return NODE_REDIS_LOADING;
-	if (error[0] != '\0')
+	if (slot->errors->redis_error[0] != '\0')
 		return NODE_REDIS_SILENT;
 	return in->role_master  ? NODE_REDIS_MASTER
 	       : in->role_other ? NODE_REDIS_REPLICA

@@ -212,10 +212,7 @@ struct slot {
 	uint64_t resets; /* client connections that were reset or closed */
 	/* The kernel's last error from resetting client connections. */
 	int reset_error;
-	bool may_not_demote; /* the local Redis denies svipd REPLICAOF */
-	bool redis_refused;  /* the local Redis refuses connections */
-	/* The state of the local Redis, according to its last answer on the current connection. */
-	bool redis_loading, redis_replica;
+	bool may_not_demote;       /* the local Redis denies svipd REPLICAOF */
 	struct redis_record redis; /* the local one */
 	/* The master that was last surveyed on another host, and its svip_host_id(). */
 	struct redis_record remote;

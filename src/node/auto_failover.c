@@ -245,9 +245,10 @@ gather(int instance, const struct master_view *m, struct trigger_facts *f)
 		.paused = !permit_allows(PERMIT_AUTOMATIC),
 		.may_be_paused = m->majority && !permit_pause_known(),
 		.busy = failover_busy(m, slot->trigger.epoch),
-		.redis_down = d->slot[instance].redis_refused || d->slot[instance].redis_loading,
+		.redis_down =
+		    d->slot[instance].redis.refused || d->slot[instance].redis.role == ROLE_LOADING,
 		.redis_withheld = slot->restart.withheld || restart_check_running(instance),
-		.redis_replica = d->slot[instance].redis_replica,
+		.redis_replica = d->slot[instance].redis.role == ROLE_REPLICA,
 		.redis_restarted = slot->restart.stale,
 		.track_fails = track_failing(instance, d->core.conf.self) != NULL,
 		.misconf_ms = now - r->checked <= MISCONF_VALID_MS && r->misconf_since != 0
@@ -347,7 +348,7 @@ evaluate(int instance, svip_ms now)
 {
 	const struct trigger *t = &slot_of(instance)->trigger;
 	const char *withdrawn = weigh(instance);
-	bool loading = context_get()->slot[instance].redis_loading;
+	bool loading = context_get()->slot[instance].redis.role == ROLE_LOADING;
 
 	/* Redis accepts writes once it has loaded. It must then be checked, and not be replaced. */
 	if (loading)

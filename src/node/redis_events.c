@@ -50,6 +50,14 @@ is_passing(const char *error)
 	return strncmp(error, "BUSY ", 5) == 0 || strncmp(error, "LOADING ", 8) == 0;
 }
 
+static enum redis_role
+read_role(bool master, enum reply_fault fault)
+{
+	if (fault == REPLY_FINE)
+		return master ? ROLE_MASTER : ROLE_REPLICA;
+	return fault == REPLY_LOADING ? ROLE_LOADING : ROLE_UNKNOWN;
+}
+
 static void
 on_role(int instance, svip_ms asked, bool master, enum reply_fault fault, enum conn_error code,
     const char *text)
@@ -58,7 +66,7 @@ on_role(int instance, svip_ms asked, bool master, enum reply_fault fault, enum c
 	bool refuses = fault == REPLY_NO_AUTH || fault == REPLY_FULL ||
 	               fault == REPLY_NO_PERMISSION || fault == REPLY_NO_SENTINEL;
 	const struct instance *in = &context_get()->core.inst[instance];
-	bool was_master = in->role_master, was_loading = s->redis_loading;
+	bool was_master = in->role_master, was_loading = s->redis.role == ROLE_LOADING;
 
 	if (fault == REPLY_FINE && !master && was_master && context_holds(instance) &&
 	    !context_may_be_replaced(instance))
@@ -88,9 +96,8 @@ on_role(int instance, svip_ms asked, bool master, enum reply_fault fault, enum c
 		s->errors->redis_error_code = code;
 	if (fault == REPLY_FINE && !master)
 		loss_watch_poll(instance);
-	s->redis_replica = fault == REPLY_FINE && !master;
-	s->redis_loading = fault == REPLY_LOADING;
-	if (s->redis_loading)
+	redis_record_note(&s->redis, FACT_ROLE, read_role(master, fault), asked);
+	if (s->redis.role == ROLE_LOADING)
 		restart_check_loading(instance);
 	restart_check_answered(instance, asked, fault);
 	if (fault == REPLY_FINE && !restart_check_role(instance, master)) {
@@ -102,13 +109,13 @@ on_role(int instance, svip_ms asked, bool master, enum reply_fault fault, enum c
 		 */
 		events_post(.kind = EV_ROLE, .instance = instance, .asked = asked,
 		    .yes = master || refuses,
-		    .error = fault == REPLY_FINE || s->redis_refused ? 0 : EAGAIN);
+		    .error = fault == REPLY_FINE || s->redis.refused ? 0 : EAGAIN);
 	}
 	/*
 	 * Sample a new master's offset at once: without a sample, auto-failover cannot replace it.
 	 * Also begin to poll a Redis that is loading, because it may soon serve old data.
 	 */
-	if ((in->role_master && !was_master) || (s->redis_loading && !was_loading))
+	if ((in->role_master && !was_master) || (s->redis.role == ROLE_LOADING && !was_loading))
 		auto_failover_soon();
 	protect_watch_check(instance);
 }
@@ -144,7 +151,7 @@ on_pause_reply(int instance, svip_ms ms, enum reply_fault fault, const char *tex
 static void
 on_refusal(int instance, bool yes)
 {
-	context_get()->slot[instance].redis_refused = yes;
+	redis_record_note(&slot_of(instance)->redis, FACT_REFUSED, yes, clock_ms());
 	sample_connection(instance);
 	named_master_connection(instance);
 	reconnect_choose(instance);

@@ -36,7 +36,7 @@ relink_sample(int instance, svip_ms asked, const struct replication_info *info)
 	    "%s: resetting the local Redis' link to %s, so that Sentinel can promote it: that link has been down for %s",
 	    d->slot[instance].name, text_host(&info->upstream),
 	    text_age((svip_ms)info->unlinked_s * 1000));
-	r->run_id = sample_of(instance)->run_id;
+	r->run_id = slot_of(instance)->redis.run_id;
 	r->origin = sample_of(instance)->data.at;
 	(void)redis_server_relink(d->redis, instance, &info->upstream);
 }
@@ -59,7 +59,7 @@ relink_origin(int instance, struct position fork)
 {
 	const struct relink *r = &master_of(instance)->relink;
 
-	return r->run_id != 0 && r->run_id == sample_of(instance)->run_id &&
+	return r->run_id != 0 && r->run_id == slot_of(instance)->redis.run_id &&
 	               r->origin.offset == fork.offset
 	           ? r->origin
 	           : fork;

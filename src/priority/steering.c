@@ -200,7 +200,7 @@ gather(int instance, svip_ms now)
 	const struct context *d = context_get();
 	const struct steering *t = &master_of(instance)->steering;
 	struct priority_facts f = { .stopping = d->phase >= PHASE_STOPPING };
-	uint64_t own = sample_of(instance)->run_id;
+	uint64_t own = slot_of(instance)->redis.run_id;
 	bool unknown = own == 0 && t->priority.step <= PRIORITY_IDENTIFY;
 	struct master_view named;
 
@@ -254,7 +254,7 @@ advance(int instance, svip_ms now)
 	const char *name = d->slot[instance].name;
 	struct priority_facts f = gather(instance, now);
 
-	relink_want(instance, f.requested && sample_of(instance)->run_id != 0, f.request_epoch);
+	relink_want(instance, f.requested && slot_of(instance)->redis.run_id != 0, f.request_epoch);
 	if (perform(instance, priority_next(&t->priority, &f, now)) != 0)
 		finish(instance, PRIORITY_LOST, 0, "");
 	if (priority_recorded(&t->priority))

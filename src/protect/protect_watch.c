@@ -37,8 +37,9 @@ consult(int instance, struct slot *slot, const struct master_view *m)
 	const struct context *d = context_get();
 	svip_ms now = m->now;
 	struct protect_facts facts = { .connected = redis_server_error(d->redis, instance) == NULL,
-		.starting = d->slot[instance].redis_refused || d->slot[instance].redis_loading,
-		.replica = d->slot[instance].redis_replica,
+		.starting =
+		    d->slot[instance].redis.refused || d->slot[instance].redis.role == ROLE_LOADING,
+		.replica = d->slot[instance].redis.role == ROLE_REPLICA,
 		.suspect = slot->restart.checking || slot->restart.stale,
 		.hold = d->set->on_quorum_loss == SET_LOSS_HOLD,
 		.lag_ms = max_ms(TIMELINE_LAG_MS, max_loss_watch_limit(instance)),

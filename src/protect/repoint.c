@@ -41,18 +41,19 @@ note_upstream(int instance)
 {
 	struct repoint *u = &master_of(instance)->repoint;
 	const struct sample *now = sample_of(instance);
+	uint64_t run_id = slot_of(instance)->redis.run_id;
 
 	/*
 	 * A change is the operator's, unless the Sentinels turn out to name that master. A Redis
 	 * that was hanging may also obey the order of an earlier failover, and miss the last one.
 	 */
 	if (now->upstream != u->follows)
-		u->origin = now->run_id == u->run_id ? ORIGIN_OPERATOR : ORIGIN_UNKNOWN;
+		u->origin = run_id == u->run_id ? ORIGIN_OPERATOR : ORIGIN_UNKNOWN;
 	if (now->upstream == u->named || now->upstream == u->former)
 		u->origin = ORIGIN_SENTINEL;
 	if (now->upstream == u->named)
 		u->former = 0;
-	u->run_id = now->run_id;
+	u->run_id = run_id;
 	u->follows = now->upstream;
 }
 
@@ -72,7 +73,7 @@ note_masters(struct repoint *u, const struct master_view *m)
 bool
 repoint_is_unsure(int instance)
 {
-	return context_get()->slot[instance].redis_replica &&
+	return context_get()->slot[instance].redis.role == ROLE_REPLICA &&
 	       master_of(instance)->repoint.named != 0 &&
 	       sample_of(instance)->upstream != master_of(instance)->repoint.named;
 }
@@ -105,7 +106,7 @@ track_and_assess_upstream(const struct master_view *m, bool replaced)
 	/* 2. A master is demoted only if protect.c says so. */
 	if (replaced)
 		return true;
-	if (!context_get()->slot[m->instance].redis_replica)
+	if (context_get()->slot[m->instance].redis.role != ROLE_REPLICA)
 		return false;
 
 	/* 3. A replica must follow another Redis than the master, and not by hand. */
@@ -394,7 +395,8 @@ is_due(int instance, const struct repair *r, const struct master_view *m)
 	const struct slot *slot = &context_get()->slot[instance];
 
 	if (r->demotes)
-		return may_act(instance) && permit_pause_known() && !slot->redis_loading;
+		return may_act(instance) && permit_pause_known() &&
+		       slot->redis.role != ROLE_LOADING;
 	return is_repointing_due(r, slot, m, &sample_of(instance)->data, may_act(instance));
 }
 

@@ -56,7 +56,7 @@ start(void)
 	d->set = &settings;
 	memset(&d->core, 0, offsetof(struct core, inst[1]));
 	d->core.master[0][0] = new_host;
-	d->slot[0] = (struct slot){ .redis_replica = true };
+	d->slot[0] = (struct slot){ .redis.role = ROLE_REPLICA };
 	view = (struct master_view){
 		.core = &d->core, .in = d->core.inst, .now = NOW, .majority = true, .id = NEW_MASTER
 	};
@@ -93,7 +93,7 @@ start(void)
 static void
 make_local_master(void)
 {
-	slot_of(0)->redis_replica = false;
+	slot_of(0)->redis.role = ROLE_MASTER;
 	sample->upstream = 0;
 }
 

@@ -341,7 +341,7 @@ the_local_redis_is_told_apart(void **state)
 	becomes(CORE_BACKUP, WHY_REDIS_GONE);
 	slot[0].restart.stale = true;
 	assert_non_null(strstr(why(), "6379) has restarted with less data than a replica"));
-	slot[0].redis_refused = true;
+	slot[0].redis.refused = true;
 	assert_non_null(
 	    strstr(why(), "not holding: the local Redis (10.0.0.11:6379) no longer listens"));
 	assert_non_null(strstr(next(), "the Redis log"));
