@@ -8,6 +8,7 @@ EXTRA_DIST += \
 	%D%/check-debian13 \
 	%D%/check-oldest \
 	%D%/demo \
+	%D%/lib/arm64.sh \
 	%D%/lib/debian-root.sh \
 	%D%/lib/prepare.sh \
 	%D%/lib/servers.sh \
