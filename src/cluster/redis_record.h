@@ -29,11 +29,14 @@ struct redis_record {
 	svip_ms asked[REDIS_FACTS]; /* when the query was sent that has told each fact */
 };
 
-/* The only writer. A reply that a later query has overtaken changes nothing. */
+/*
+ * The only writer. A reply that a later query has overtaken changes nothing. If Redis no longer shows
+ * how it persists, only a "no" is forgotten: an outdated one could make svipd discard data.
+ */
 void redis_record_note(struct redis_record *, enum redis_fact, uint64_t value, svip_ms asked);
 
 /*
- * Returns what a master is set up to keep. Its append-only file counts as complete, because a
+ * Returns what a master is at least set up to keep. Its append-only file counts as complete, because a
  * restart shows whether it was: see durability_restored_aof().
  */
 enum durability redis_record_durability(const struct redis_record *);

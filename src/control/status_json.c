@@ -254,7 +254,7 @@ put_auto_failover(json_t *j, const struct report *r, int instance)
 	        ? json_integer((json_int_t)(log->sample[log->n - 1].offset & INT64_MAX))
 	        : json_null());
 	put_bool(j, "restart_risk",
-	    slot->snapshot.no_aof && !r->set->auto_failover && r->set->n_nodes > 1);
+	    slot->redis.aof == AOF_OFF && !r->set->auto_failover && r->set->n_nodes > 1);
 }
 
 static void

@@ -68,17 +68,25 @@ return_step(const char *host, enum fate fate)
 	return text_of(fate == FATE_STOPPED ? "start Redis on %s" : "bring %s back", host);
 }
 
+static enum reply_aof
+read_master_aof(const struct cause *c)
+{
+	struct master_view named = report_master(c->report, c->index);
+
+	return slot_master_record(c->slot, named.me, named.id)->aof;
+}
+
 /* Returns a clause on when the master's disk is the poorer copy after all, or "". */
 static const char *
 snapshot_caveat(const struct cause *c)
 {
-	const struct readiness_status *known = &c->slot->readiness;
+	enum reply_aof aof = read_master_aof(c);
 	const struct copies *copies = &c->slot->snapshot.copies;
 
 	/* After a power loss everywhere, nothing suggests that the replicas' disks have more. */
-	if (known->master_aof || (copies->replicas == REPLICAS_RESTARTED && !copies->master_no_aof))
+	if (aof == AOF_ON || (copies->replicas == REPLICAS_RESTARTED && aof != AOF_OFF))
 		return "";
-	if (copies->master_no_aof)
+	if (aof == AOF_OFF)
 		return ", or it crashed without appendonly and its last snapshot is older than the replicas' data";
 	return ", or it has only a snapshot that is older than the replicas' data (this node cannot tell)";
 }
@@ -86,12 +94,11 @@ snapshot_caveat(const struct cause *c)
 static void
 advise_return(struct cause *c, const char *host, enum fate fate, bool blocked)
 {
-	const struct readiness_status *known = &c->slot->readiness;
-
 	cause_next(c, "%s now, unless its files are damaged%s; %s", return_step(host, fate),
 	    snapshot_caveat(c),
-	    c->urgent || !known->master_aof ? text_of("a failover would discard %s", price(c))
-	                                    : "its append-only file has the data");
+	    c->urgent || read_master_aof(c) != AOF_ON
+	        ? text_of("a failover would discard %s", price(c))
+	        : "its append-only file has the data");
 	if (c->slot->snapshot.copies.replicas == REPLICAS_RESTARTED)
 		cause_next(c,
 		    "%s. They have restarted too, so this node cannot tell which disk has the newest data",
@@ -106,9 +113,9 @@ advise_failover(struct cause *c, const char *host, enum fate fate, bool blocked)
 
 	cause_next(c, "%s; only then %s%s", blocked ? forecast_next(c) : "wait for the failover",
 	    return_step(host, fate), fate == FATE_STOPPED ? "" : " (check its power and network)");
-	if (c->slot->snapshot.copies.master_no_aof)
+	if (read_master_aof(c) == AOF_OFF)
 		cause_next(c, "%s. Without appendonly, an earlier start can lose data", c->next);
-	else if (!known->master_aof)
+	else if (read_master_aof(c) != AOF_ON)
 		cause_next(c,
 		    "%s. An earlier start can lose data, unless that Redis has a complete append-only file",
 		    c->next);
@@ -138,7 +145,7 @@ advice_lost_master(struct cause *c, bool blocked)
 	bool only_redis_stopped =
 	    fate == FATE_STOPPED && c->core->peer[node].incarnation == known->master_incarnation;
 	bool restart_is_quicker =
-	    known->master_aof && only_redis_stopped && !tracker_in_sentinel(&named);
+	    read_master_aof(c) == AOF_ON && only_redis_stopped && !tracker_in_sentinel(&named);
 
 	text_fit(
 	    host, sizeof(host), node != -1 ? text_addr(&c->set->node[node]) : named.master->name);

@@ -49,7 +49,6 @@ struct listing {
  * (readiness/copies.c). All zero: nothing is known.
  */
 struct copies {
-	bool master_no_aof; /* the master is known to have no append-only file */
 	enum {
 		REPLICAS_UNCHECKED,    /* none is known to run */
 		REPLICAS_RESTARTED,    /* none that runs has reached a master since its start */
@@ -170,7 +169,6 @@ struct slot_snapshot {
 	/* The interface's arp_ignore if that suppresses ARP replies for a VIP, and otherwise 0. */
 	int deaf;
 	bool auto_failover_paused; /* by an operator, for all instances */
-	bool no_aof; /* the local Redis has no append-only file, so a crash loses writes */
 };
 
 struct slot {

@@ -49,8 +49,7 @@ read_surplus(int instance, const struct member_replica *r)
 struct copies
 copies_read(int instance, const struct member_list *all)
 {
-	const struct dataset *master = &master_of(instance)->roster.master.answer.data;
-	struct copies found = { .master_no_aof = master->master && !master->aof };
+	struct copies found = { .replicas = REPLICAS_UNCHECKED };
 
 	for (const struct member_replica *r = all->replica; r < all->replica + all->n; r++) {
 		struct surplus surplus = read_surplus(instance, r);

@@ -168,7 +168,6 @@ copy_instance(const struct context *d, struct snapshot *to, int instance)
 	slot.snapshot.upstream = redis_server_upstream(d->redis, instance);
 	copy_members(instance, &slot);
 	slot.snapshot.auto_failover_paused = permit_paused();
-	slot.snapshot.no_aof = redis_server_volatile(d->redis, instance);
 	copy_network(instance, &slot);
 	slot.snapshot.deaf = vip_deaf(instance);
 	slot.snapshot.route_error = vip_route_error(instance, &slot.snapshot.route);

@@ -30,6 +30,7 @@ scenario_stories = \
 	%D%/test_pings.c \
 	%D%/test_readiness.c \
 	%D%/test_recovery.c \
+	%D%/test_redis_record.c \
 	%D%/test_refusals.c \
 	%D%/test_restart.c \
 	%D%/test_restart_unnoticed.c \

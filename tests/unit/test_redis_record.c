@@ -33,6 +33,7 @@ a_redis_keeps_nothing_only_if_both_settings_say_so(void **state)
 		{ AOF_OFF, DURABILITY_UNKNOWN, DURABILITY_UNKNOWN },
 		{ AOF_OFF, DURABILITY_SNAPSHOT, DURABILITY_SNAPSHOT },
 		{ AOF_UNKNOWN, DURABILITY_NOTHING, DURABILITY_UNKNOWN },
+		{ AOF_UNKNOWN, DURABILITY_SNAPSHOT, DURABILITY_SNAPSHOT },
 		{ AOF_ON, DURABILITY_UNKNOWN, DURABILITY_AOF },
 		{ AOF_FAILING, DURABILITY_NOTHING, DURABILITY_AOF },
 	};
@@ -44,12 +45,27 @@ a_redis_keeps_nothing_only_if_both_settings_say_so(void **state)
 	}
 }
 
+static void
+a_denied_query_erases_only_a_no(void **state)
+{
+	struct redis_record r[] = { { .aof = AOF_OFF, .save = DURABILITY_NOTHING },
+		{ .aof = AOF_ON, .save = DURABILITY_SNAPSHOT } };
+
+	for (int i = 0; i < 2; i++) {
+		redis_record_note(&r[i], FACT_AOF, AOF_UNKNOWN, 1);
+		redis_record_note(&r[i], FACT_SAVE, DURABILITY_UNKNOWN, 1);
+	}
+	assert_true(r[0].aof == AOF_UNKNOWN && r[0].save == DURABILITY_UNKNOWN);
+	assert_true(r[1].aof == AOF_ON && r[1].save == DURABILITY_SNAPSHOT);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_latest_query_decides_each_fact_by_itself),
 		cmocka_unit_test(a_redis_keeps_nothing_only_if_both_settings_say_so),
+		cmocka_unit_test(a_denied_query_erases_only_a_no),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
