@@ -91,10 +91,8 @@ durability_judge_replica(const struct durability_watch *w, const struct replicat
 }
 
 enum durability
-durability_judge_master(bool aof, const char *save)
+durability_judge_save(const char *save)
 {
-	if (aof)
-		return DURABILITY_AOF;
 	if (save == NULL)
 		return DURABILITY_UNKNOWN;
 	return save[0] == '\0' ? DURABILITY_NOTHING : DURABILITY_SNAPSHOT;

@@ -45,11 +45,8 @@ bool durability_needs_appendonly(const struct replication_info *);
 enum durability durability_judge_replica(const struct durability_watch *,
     const struct replication_info *, const char *appendonly, const char *save);
 
-/*
- * Judges a master by what it is set up to keep. Its append-only file counts as complete, because a
- * restart shows whether it was: see durability_restored_aof().
- */
-enum durability durability_judge_master(bool aof, const char *save);
+/* Judges the setting `save` alone. It is NULL if unknown. */
+enum durability durability_judge_save(const char *save);
 
 /* A master that has not been surveyed yet is better only than an unfinished file. */
 bool durability_is_poorer(enum durability replica, enum durability master);

@@ -16,7 +16,6 @@
 #include "history/move_log.h"
 #include "history/outage_log.h"
 #include "login_check.h"
-#include "master_disk.h"
 #include "pause.h"
 #include "priority/max_loss_watch.h"
 #include "priority/relink.h"
@@ -41,7 +40,6 @@ struct master {
 	struct timeline observed;
 	struct surveyor *survey; /* NULL while there is none */
 	struct roster roster;
-	struct master_disk disk;
 	svip_ms run_id_due; /* the earliest time for the next attempt to read the run id */
 	svip_ms login_due;  /* the next test login at the local Redis */
 	struct shown_certificates certificates;

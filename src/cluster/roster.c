@@ -202,8 +202,8 @@ on_setting(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 	e->profile.setting[tag] = length >= 0 && length < VALUE_MAX ? strdup(value) : NULL;
 	if (tag == PROFILE_SAVE && e->record != NULL &&
 	    (length >= 0 || replication_reply_forbidden(reply)))
-		redis_record_note(e->record, FACT_SAVE,
-		    durability_judge_master(false, e->profile.setting[tag]), asked);
+		redis_record_note(
+		    e->record, FACT_SAVE, durability_judge_save(e->profile.setting[tag]), asked);
 }
 
 /*
@@ -281,16 +281,6 @@ roster_ask(struct roster_entry *e, bool local, rconn_answer *on_info, uint64_t i
 		(void)rconn_command(
 		    e->probe.conn, RCONN_WORDS("ACL", "USERS"), on_setting, TAG_USERS);
 	rconn_flush(e->probe.conn);
-}
-
-enum durability
-roster_master_durability(const struct roster *all)
-{
-	const struct profile *p = &all->master.profile;
-
-	if (p->info.port == 0) /* it has only been seen loading, which hides an append-only file */
-		return DURABILITY_UNKNOWN;
-	return durability_judge_master(p->info.aof, p->setting[PROFILE_SAVE]);
 }
 
 int

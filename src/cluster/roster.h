@@ -88,9 +88,6 @@ bool roster_has_rejected(const struct roster *, const struct replication_info *)
  */
 void roster_ask(struct roster_entry *, bool local, rconn_answer *on_info, uint64_t tag);
 
-/* Returns what the master was set up to keep when it was last surveyed. */
-enum durability roster_master_durability(const struct roster *);
-
 /* Returns a setting as config_value_number() does. */
 int roster_number(const struct roster_entry *, enum profile_setting);
 

@@ -90,10 +90,27 @@ sample_request(int instance, svip_ms after, redis_server_told *told)
 	return 0;
 }
 
+static void
+on_save_points(int instance, svip_ms asked, const char *save)
+{
+	redis_record_note(&slot_of(instance)->redis, FACT_SAVE, durability_judge_save(save), asked);
+	master_of(instance)->sampler.save_denied_until = save == NULL ? asked + RCONN_DENIED_MS : 0;
+}
+
+void
+sample_add_save_points(int instance, svip_ms now)
+{
+	if (redis_record_durability(&slot_of(instance)->redis) != DURABILITY_AOF &&
+	    now >= master_of(instance)->sampler.save_denied_until)
+		(void)redis_server_get_setting(
+		    context_get()->redis, instance, "save", on_save_points);
+}
+
 int
 sample_request_full(int instance, redis_server_told *told)
 {
-	return ask(instance, INFO_ALL, told);
+	return redis_server_get_setting(context_get()->redis, instance, "save", on_save_points)
+	           ?: ask(instance, INFO_ALL, told);
 }
 
 const struct sample *

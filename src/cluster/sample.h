@@ -25,6 +25,7 @@ struct sampler {
 	/* The queries on a connection are numbered, and answered in that order. */
 	uint64_t sent, answered;
 	svip_ms sent_at;
+	svip_ms save_denied_until;
 	/* Each reader gets the replies to the queries from `first` to `last`. */
 	struct sample_reader {
 		redis_server_told *told;
@@ -40,8 +41,14 @@ const struct sample *sample_of(int instance);
  * pause. sample_of() is up to date during the call. Returns 0, -ENOTCONN or -ENOBUFS.
  */
 int sample_request(int instance, svip_ms after, redis_server_told *told);
-/* Does the same for the present time, with all sections: the uptime and the expired keys, too. */
+/* Does the same for the present time, with the uptime, the expired keys and the save points. */
 int sample_request_full(int instance, redis_server_told *told);
+
+/*
+ * Has the next sample update the record's save points, if they matter. A survey reads them only
+ * every 10 s, and a master may be restarted sooner after CONFIG SET.
+ */
+void sample_add_save_points(int instance, svip_ms now);
 
 /* Returns true if the local Redis has this run id, or had it before one of its last restarts. */
 bool sample_had_run_id(int instance, uint64_t run_id);

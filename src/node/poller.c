@@ -3,7 +3,6 @@
 #include "poller.h"
 
 #include "cluster/master.h"
-#include "cluster/master_disk.h"
 #include "protect/restart_check.h"
 #include "timeline_share.h"
 
@@ -55,7 +54,7 @@ poller_check(int instance, svip_ms now)
 		return;
 	loss_watch_asked(instance, now);
 	if (m->is_source)
-		master_disk_poll(instance, now);
+		sample_add_save_points(instance, now);
 	if (sample_request(instance, now, on_info) == 0)
 		m->polled = now;
 }

@@ -27,6 +27,8 @@
 #include "runtime/context.h"
 
 enum { BREAKS_APART_MS = 10000 };
+/* The append-only file is asked about at this age. Usually a sample or a survey comes sooner. */
+enum { AOF_OFF_VALID_MS = 10000, AOF_ON_VALID_MS = 60000 };
 
 /*
  * Counts a lost connection in the present series of losses. A new epoch starts a new series,
@@ -99,6 +101,10 @@ on_role(int instance, svip_ms asked, bool master, enum reply_fault fault, enum c
 	redis_record_note(&s->redis, FACT_ROLE, read_role(master, fault), asked);
 	if (s->redis.role == ROLE_LOADING)
 		restart_check_loading(instance);
+	if (fault == REPLY_FINE &&
+	    asked - s->redis.asked[FACT_AOF] >
+	        (s->redis.aof == AOF_OFF ? AOF_OFF_VALID_MS : AOF_ON_VALID_MS))
+		redis_server_refresh_aof(context_get()->redis, instance);
 	restart_check_answered(instance, asked, fault);
 	if (fault == REPLY_FINE && !restart_check_role(instance, master)) {
 		events_post(.kind = EV_ROLE, .instance = instance, .asked = asked, .error = EAGAIN);

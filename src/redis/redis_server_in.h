@@ -28,7 +28,6 @@ struct link {
 	struct info_style style;
 	int out;
 	svip_ms role_asked; /* when the last ROLE was sent */
-	unsigned polls;     /* counts the regular polls */
 	bool again;         /* a poll was requested while too many were pending */
 	/* Whether Redis was last logged as connected, and whether anything has been logged yet. */
 	bool said_up, said;
@@ -37,9 +36,8 @@ struct link {
 	bool info_denied;       /* this login may not send INFO */
 	bool loaded;            /* Redis has finished loading; checked on each connection */
 	bool loading_hidden;    /* the last INFO persistence was forbidden */
-	/* The last INFO persistence showed no append-only file. */
-	bool no_aof;
-	int min_replicas; /* min-replicas-to-write, as last read */
+	bool aof_wanted;        /* the next ROLE comes with INFO persistence */
+	int min_replicas;       /* min-replicas-to-write, as last read */
 	enum redis_server_result config_access;
 	bool rewrite_failed;
 	struct reply_upstream upstream; /* from the last reply to ROLE */

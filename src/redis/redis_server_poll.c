@@ -9,8 +9,6 @@
 
 enum {
 	LOG_EVERY_MS = 10000,
-	/* A Redis without AOF is checked once in this many polls for whether it has one now. */
-	AOF_POLLS = 10,
 	/* The most ROLE commands that may be pending on one connection. */
 	ROLES_OUT_MAX = 4,
 	SAMPLE_SECTIONS = SECTION_PERSISTENCE | SECTION_REPLICATION | SECTION_KEYSPACE,
@@ -58,14 +56,9 @@ on_loading(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 		return;
 	report_aof(l, reply, asked);
 	l->loading_hidden = replication_reply_forbidden(reply);
-	if (l->loading_hidden)
-		l->no_aof = false;
 	if (reply->type == REDIS_REPLY_ERROR)
 		return;
 	l->loaded = !replication_reply_loading(reply);
-	/* Redis reports aof_enabled:0 while it loads its append-only file. */
-	if (l->loaded)
-		l->no_aof = replication_reply_aof(reply) == AOF_OFF;
 }
 
 static void
@@ -117,8 +110,9 @@ redis_server_poll_role(struct link *l, svip_ms age_ms, svip_ms now)
 {
 	if (now - l->role_asked < age_ms)
 		return;
-	if (l->no_aof && (++l->polls + (unsigned)l->instance) % AOF_POLLS == 0)
+	if (l->aof_wanted)
 		rconn_command(l->keep.conn, RCONN_WORDS("INFO", "persistence"), on_loading, 0);
+	l->aof_wanted = false;
 	repl_pings_poll(&l->pings);
 	redis_server_ask_role(l);
 }
@@ -140,10 +134,10 @@ redis_server_upstream(const struct redis_server *set, int instance)
 	return set->link[instance].upstream;
 }
 
-bool
-redis_server_volatile(const struct redis_server *set, int instance)
+void
+redis_server_refresh_aof(struct redis_server *set, int instance)
 {
-	return set->link[instance].no_aof;
+	set->link[instance].aof_wanted = !set->link[instance].loading_hidden;
 }
 
 /* ---- INFO ---- */

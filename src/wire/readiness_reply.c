@@ -3,6 +3,7 @@
 #include "readiness_reply.h"
 
 #include "hiredis_codec.h"
+#include "replication_reply.h"
 #include "reply_in.h"
 
 #include <string.h>
@@ -139,19 +140,13 @@ readiness_reply_writes(const struct redisReply *r, struct readiness_writes *out)
 		if (reply_is(name, "master_failover_state"))
 			out->in_failover = reply_is(value, "waiting-for-sync") ||
 			                   reply_is(value, "failover-in-progress");
-		out->aof |= reply_is(name, "aof_enabled") && reply_is(value, "1");
-		out->aof_error |= reply_is(name, "aof_last_write_status") && reply_is(value, "err");
 		for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
 			if (name.len > 0 && name.at[0] == numbers[i].name[0] &&
 			    reply_is(name, numbers[i].name))
 				*numbers[i].to = info_number(value);
 		}
 	}
-	/*
-	 * Ignore aof_last_write_status if appendonly is off: it stays "err", although writes are
-	 * accepted again.
-	 */
-	out->aof_error &= out->aof;
+	out->aof_error = replication_reply_aof(r) == AOF_FAILING;
 	out->noeviction = strcmp(out->policy, "noeviction") == 0;
 	out->used_memory -= uncounted < out->used_memory ? uncounted : out->used_memory;
 }

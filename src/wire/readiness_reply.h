@@ -35,7 +35,7 @@ struct readiness_writes {
 	uint64_t refused[REFUSALS];      /* errors since Redis started; Redis 6.2 and later */
 	uint64_t used_memory, maxmemory; /* used_memory: only what counts against maxmemory */
 	bool cannot_pause;               /* Redis is older than 6.2, and lacks CLIENT PAUSE WRITE */
-	bool noeviction, aof, aof_error;
+	bool noeviction, aof_error;
 	char policy[24];   /* maxmemory_policy */
 	uint64_t evicted;  /* evicted_keys */
 	uint64_t rejected; /* replicated commands that have failed: unexpected_error_replies */

@@ -143,7 +143,6 @@ check_server(const struct redisReply *r)
 		check_info(&info);
 	readiness_reply_writes(r, &writes);
 	check_text(writes.policy, sizeof(writes.policy));
-	MUST(writes.aof || !writes.aof_error);
 	check_upstream(&upstream);
 	if (replication_reply_loading(r) || replication_reply_aof(r) != AOF_UNKNOWN ||
 	    replication_reply_lonely(r))

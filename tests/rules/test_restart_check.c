@@ -5,7 +5,6 @@
 #define context_may_be_replaced fake_restart_may_be_replaced
 #define events_take fake_restart_events_take
 #define log_fields fake_restart_log_fields
-#define master_disk_ask fake_restart_disk_ask
 #define move_log_restart_lost fake_restart_note_loss
 #define redis_server_drop_replicas fake_restart_drop_replicas
 #define redis_server_poll fake_restart_poll
@@ -57,12 +56,6 @@ void
 log_fields(enum set_loglevel level, const struct log_field *field, int n, const char *fmt, ...)
 {
 	effects.logged = true;
-}
-
-int
-master_disk_ask(int instance)
-{
-	return 0;
 }
 
 void

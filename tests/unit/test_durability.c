@@ -85,11 +85,11 @@ an_unfinished_file_is_poorer_than_a_snapshot(void **state)
 {
 	enum durability unfinished = DURABILITY_UNFINISHED_AOF;
 
-	assert_true(durability_is_poorer(unfinished, durability_judge_master(false, "3600 1")));
-	assert_false(durability_is_poorer(unfinished, durability_judge_master(false, "")));
-	assert_true(durability_is_poorer(unfinished, durability_judge_master(false, NULL)));
+	assert_true(durability_is_poorer(unfinished, durability_judge_save("3600 1")));
+	assert_false(durability_is_poorer(unfinished, durability_judge_save("")));
+	assert_true(durability_is_poorer(unfinished, durability_judge_save(NULL)));
 	assert_false(durability_is_poorer(DURABILITY_NOTHING, DURABILITY_UNKNOWN));
-	assert_false(durability_is_poorer(DURABILITY_UNKNOWN, durability_judge_master(true, "")));
+	assert_false(durability_is_poorer(DURABILITY_UNKNOWN, DURABILITY_AOF));
 }
 
 static bool
