@@ -146,6 +146,12 @@ name_other_master(void)
 }
 
 static void
+lose_majority(void)
+{
+	context_get()->core.inst[0].view[0].valid = false;
+}
+
+static void
 wait_for(svip_ms ms)
 {
 	state->since = state->hopeful = NOW - ms;
@@ -157,18 +163,21 @@ TABLE(compare_with_replicas, start_comparing, (compare_with_replicas(0), state->
 	    result == RESTART_STALE && effects.released && effects.dropped_replicas);
 	ROW(2, "it is still loading", (answer->data.loading = true, wait_for(PLAN_PATIENCE_MS)),
 	    result == RESTART_COMPARING);
-	ROW(3, "it may be starting", answer->answered = false, result == RESTART_COMPARING);
-	ROW(3, "its time is up", (answer->answered = false, wait_for(PLAN_PATIENCE_MS)),
+	ROW(3, "no Sentinel answers", lose_majority(), result == RESTART_COMPARING);
+	ROW(3, "that has lasted", (lose_majority(), wait_for(YOUNG_S * 1000 + 1)),
+	    result == RESTART_POSTPONED);
+	ROW(4, "it may be starting", answer->answered = false, result == RESTART_COMPARING);
+	ROW(4, "its time is up", (answer->answered = false, wait_for(PLAN_PATIENCE_MS)),
 	    result == RESTART_TRUSTED);
-	ROW(3, "another master is named", (answer->answered = false, name_other_master()),
+	ROW(4, "another master is named", (answer->answered = false, name_other_master()),
 	    result == RESTART_TRUSTED);
-	ROW(4, "a query is pending", survey.asking = true, result == RESTART_COMPARING);
-	ROW(4, "its time is up", (survey.asking = true, wait_for(COMPARE_MS + 1)),
+	ROW(5, "a query is pending", survey.asking = true, result == RESTART_COMPARING);
+	ROW(5, "its time is up", (survey.asking = true, wait_for(COMPARE_MS + 1)),
 	    result == RESTART_TRUSTED);
-	ROW(4, "another master is named", (survey.asking = true, name_other_master()),
+	ROW(5, "another master is named", (survey.asking = true, name_other_master()),
 	    result == RESTART_TRUSTED);
-	ROW(5, "the replica has no more data", USUAL, result == RESTART_TRUSTED && !effects.logged);
-	ROW(5, "it has more, but has priority 0",
+	ROW(6, "the replica has no more data", USUAL, result == RESTART_TRUSTED && !effects.logged);
+	ROW(6, "it has more, but has priority 0",
 	    (answer->data.keys = 9, survey.sentinel[0].replica[0].priority = 0),
 	    result == RESTART_TRUSTED && effects.logged);
 }

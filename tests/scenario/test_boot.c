@@ -156,6 +156,23 @@ SWEEP_BY(a_replica_is_asked_only_when_a_majority_names_the_master, 2000, 4000, 2
 	CHECK(healthy() && holder() != C);
 }
 
+/* One Sentinel lists the replicas, and their answers are proof enough to keep them away. */
+SWEEP_BY(a_loss_is_proved_even_while_most_sentinels_are_away, 0, 1, 1)
+{
+	start();
+	crash_sentinel(B);
+	crash_sentinel(C);
+	run(4000);
+	crash_redis(A);
+	run(200);
+	start_redis(A, at == 0 ? SNAPSHOT : EMPTY, 0);
+	run(20000);
+	start_sentinel(B);
+	start_sentinel(C);
+	run(10000);
+	CHECK(lost_writes() == 0 && healthy() && holder() != A);
+}
+
 /* A failover would discard more than it saves. */
 STORY(a_master_that_has_served_direct_clients_meanwhile_is_not_replaced)
 {
