@@ -283,6 +283,18 @@ SWEEP_BY(clients_do_not_wait_for_the_load_after_a_restart_of_both_services, 0, 7
 	CHECK(count(FAILOVER) == 1 && lost_writes() == 0 && healthy() && holder() != A);
 }
 
+/* Nobody would pause the old master, and its load ends while it still has the VIP. */
+STORY(the_peers_leave_a_loading_master_whose_vip_has_outlived_its_svipd)
+{
+	start(.before = aof_everywhere, .conf = "lease = 8s");
+	leave_svipd(A);
+	restart_redis(A, 4600);
+	run(5100);
+	start_svipd(A);
+	run(12000);
+	CHECK(lost_writes() == 0 && healthy());
+}
+
 /* The replicas are worse, lack a second of writes, or lack many; or the operator wants to wait. */
 SWEEP_BY(the_peers_wait_for_a_loading_master_that_is_worth_it, 0, 7, 1)
 {
