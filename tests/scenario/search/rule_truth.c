@@ -55,6 +55,19 @@ excuse_alarm(const struct outcome *o, int64_t epoch, bool unrelated)
 	return NO_EXCEPTION;
 }
 
+/* The writes were lost in a restart, together with the samples of every svipd. */
+static enum exception
+excuse_denial(const struct takeover *t)
+{
+	EACH_HOST(h)
+	{
+		if (world->host[h].running &&
+		    !events_touched(BIT(POWER_LOSS), BIT(h), t->last_served, t->at))
+			return NO_EXCEPTION;
+	}
+	return t->source_lost_data ? LOST_AT_BOOT : NO_EXCEPTION;
+}
+
 /* A warning has raised its alert even if the history is corrected later. */
 static void
 check_warnings(const struct outcome *o)
@@ -82,7 +95,7 @@ check_move(int h, const json_t *move, const struct outcome *o)
 	for (const struct takeover *t = o->takeover; t < o->takeover + o->n_takeovers; t++) {
 		if (strcmp(loss, "none") == 0 && t->epoch == epoch && t->promotions == 1 &&
 		    t->promotion.happened && t->lost > 0)
-			verdict_broken(TRUTH, NO_EXCEPTION,
+			verdict_broken(TRUTH, excuse_denial(t),
 			    "svipd.%c says that epoch %d has lost nothing, but it lost %d writes",
 			    'A' + h, (int)epoch, t->lost);
 	}

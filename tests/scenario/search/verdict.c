@@ -9,8 +9,9 @@
 enum { RATE_RUNS = 10000, NOTICEABLE_MS = 1000 };
 /* The exceptions that a run with one fault may have. */
 enum {
-	ONE_FAULT_EXCEPTIONS =
-	    BIT(SENTINEL_CHANCE) | BIT(VIP_UNATTENDED) | BIT(THREE_DISKS) | BIT(RESTART_UNSEEN)
+	LATE_MASTER_EXCEPTIONS = BIT(LEADER_STUCK) | BIT(SENTINEL_DELAYED) | BIT(LOST_AT_BOOT),
+	ONE_FAULT_EXCEPTIONS = BIT(SENTINEL_CHANCE) | BIT(VIP_UNATTENDED) | BIT(THREE_DISKS) |
+	                       BIT(RESTART_UNSEEN) | LATE_MASTER_EXCEPTIONS
 };
 
 /*
@@ -97,6 +98,14 @@ stops_every_svipd(const struct schedule *s, const struct scheduled_event *e)
 	return BIT(e->kind) & SVIPD_DOWN;
 }
 
+/* If all hosts boot, and the master's network is late, Sentinel may fail over by itself. */
+static bool
+is_master_late_at_boot(const struct schedule *s)
+{
+	return stops_every_svipd(s, s->event) && BIT(s->event[0].kind) & HOST_DOWN &&
+	       s->boot[A].network_ms > s->down_after_ms / 2;
+}
+
 void
 verdict_begin(const struct schedule *s)
 {
@@ -105,6 +114,8 @@ verdict_begin(const struct schedule *s)
 		          ~(stops_every_svipd(s, s->event) ? 0 : BIT(VIP_UNATTENDED));
 	else
 		allowed = ~BIT(NO_EXCEPTION);
+	if (s->one_fault && !is_master_late_at_boot(s))
+		allowed &= ~LATE_MASTER_EXCEPTIONS;
 	if (findings == NULL)
 		findings = search_shared(sizeof(*findings));
 	memset(findings, 0, sizeof(*findings));
