@@ -24,7 +24,6 @@ struct pause {
 	svip_ms began;                /* when that pause began */
 	svip_ms ended;                /* when the pause before that one has ended */
 	bool resume;                  /* CLIENT UNPAUSE is to be sent when no reason is left */
-	bool login_failed; /* the last error was NOAUTH, so it ends when any command succeeds */
 };
 
 /* Pauses the local Redis for `ms`, or renews that reason. Returns 0, -ENOTCONN or -ENOBUFS. */

@@ -99,13 +99,14 @@ cause_error(const struct cause *c)
 		{ "DENIED", ERROR_PROTECTED },
 		{ "LOADING", ERROR_LOADING },
 		{ "BUSY ", ERROR_BUSY },
-		{ "Connection refused", ERROR_REFUSED },
 		{ "ERR unknown command", ERROR_NO_SENTINEL },
 	};
 
 	const char *text = cause_conn_error_text(c);
 
 	switch (cause_conn_error(c)) {
+	case CONN_ERROR_REFUSED:
+		return ERROR_REFUSED;
 	case CONN_ERROR_FULL:
 		return ERROR_FULL;
 	case CONN_ERROR_TLS:
@@ -118,7 +119,7 @@ cause_error(const struct cause *c)
 	case CONN_ERROR_NONE:
 		break;
 	}
-	if (strcmp(text, reply_fault_word(REPLY_LOADING)) == 0) /* taken from INFO, not an error */
+	if (c->about == CAUSE_OF_INSTANCE && c->slot->redis.role == ROLE_LOADING)
 		return ERROR_LOADING;
 	for (size_t i = 0; i < sizeof(codes) / sizeof(codes[0]); i++) {
 		if (strncmp(text, codes[i].begin, strlen(codes[i].begin)) != 0)

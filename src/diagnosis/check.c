@@ -280,32 +280,23 @@ put_steady(struct table *t, const struct report *r)
 		    strerror(-s->schedule));
 }
 
-/* Returns true if a local Redis answers every command with this error, as a busy one does. */
-static bool
-refuses_everything(const struct report *r, const char *error)
-{
-	CORE_EACH(i, r->core) {
-		if (strcmp(r->slot[i].errors->redis_error, error) == 0)
-			return true;
-	}
-	return false;
-}
-
 static void
 put_writes(struct table *t, const struct report *r)
 {
-	const char *error = refused(r, HOLD_WRITES);
+	const char *error = refused(r, HOLD_WRITES), *refusal = NULL;
 
+	CORE_EACH(i, r->core)
+		refusal = refusal ?: slot_pause_refusal(&r->slot[i]);
 	if (!r->set->hold_writes)
 		put(t, "hold-writes", OK, NULL, "off in the configuration");
 	else if (error == NULL)
 		put(t, "hold-writes", OK, NULL, "the local Redis has not refused to pause writes");
-	else if (refuses_everything(r, error))
-		put(t, "hold-writes", OK, NULL, "not tested: the local Redis refuses all commands");
+	else if (refusal == NULL)
+		put(t, "hold-writes", OK, NULL, "not tested: the local Redis executes no commands");
 	else
 		put(t, "hold-writes", DEGRADED,
 		    "Redis 6.2 or later, and the permissions +client|pause +client|unpause for redis-user",
-		    "%s: a planned failover loses writes", error);
+		    "%s: a planned failover loses writes", refusal);
 	if (refused(r, DEMOTE) != NULL)
 		put(t, "replicaof", DEGRADED,
 		    "give redis-user the permissions +replicaof +config|rewrite",

@@ -49,7 +49,7 @@ void failover_news(int instance, int sentinel, enum sentinel_news);
  * Passes the reply to CLIENT PAUSE on to the instance's handover. Returns true if one is active;
  * that handover then logs the reply.
  */
-bool failover_writes(int instance, bool wait, const char *text);
+bool failover_writes(int instance, enum reply_fault, const char *text);
 void failover_demoted(int instance); /* REPLICAOF has been answered */
 
 #endif

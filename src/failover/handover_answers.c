@@ -58,19 +58,11 @@ handover_info(struct handover *h, const struct replication_info *info, svip_ms n
 		    "INFO replication: %s", text);
 }
 
-/*
- * Returns true if the error is permanent: Redis lacks the command, or the ACL forbids it. BUSY and
- * a lost connection are temporary.
- */
-static bool
-is_lasting(const char *error)
-{
-	return strncmp(error, "ERR ", 4) == 0 || strncmp(error, "NOPERM ", 7) == 0;
-}
-
 void
-handover_writes(struct handover *h, bool wait, const char *text)
+handover_writes(struct handover *h, enum reply_fault fault, const char *text)
 {
+	bool wait = fault == REPLY_FINE;
+
 	h->pause.lapsed |= !wait && h->moved == 0;
 	if (h->step !=
 	    HANDOVER_PAUSING) /* the reply is to a renewal, or to another module's pause */
@@ -79,13 +71,13 @@ handover_writes(struct handover *h, bool wait, const char *text)
 	 * If svipd is stopping and Redis will never accept CLIENT PAUSE, force the failover now
 	 * instead of after a minute of attempts.
 	 */
-	if (!wait && h->opt.kind == HANDOVER_STOPPING && is_lasting(text))
+	if (h->opt.kind == HANDOVER_STOPPING && reply_fault_is_refusal(fault))
 		handover_set_mode(h, handover_is_dead(h), true);
 	if (wait || handover_is_forced(h))
 		h->attempt.answered |= HANDOVER_PAUSE;
 	else
 		handover_refuse(h,
-		    is_lasting(text)
+		    reply_fault_is_refusal(fault)
 		        ? "redis-user needs +client|pause; before Redis 6.2 add --force, which may lose writes"
 		        : SEE_HUNG,
 		    "the local Redis does not pause writes: %s", text);

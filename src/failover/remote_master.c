@@ -21,7 +21,7 @@ static void
 on_pause_reply(int instance, svip_ms ms, enum reply_fault fault, const char *text)
 {
 	if (ms > 0 && failover_is_remote(instance))
-		(void)failover_writes(instance, fault == REPLY_FINE, text);
+		(void)failover_writes(instance, fault, text);
 }
 
 static void

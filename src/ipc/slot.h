@@ -210,6 +210,8 @@ struct slot {
 	uint64_t resets; /* client connections that were reset or closed */
 	/* The kernel's last error from resetting client connections. */
 	int reset_error;
+	enum reply_fault writes_fault; /* valid while there is an errors->writes_error */
+	uint32_t unmonitored;      /* a bit for each errors->fault that is REPLY_UNKNOWN_MASTER */
 	bool may_not_demote;       /* the local Redis denies svipd REPLICAOF */
 	struct redis_record redis; /* the local one */
 	/* The master that was last surveyed on another host, and its svip_host_id(). */
@@ -252,6 +254,15 @@ struct slot {
 	struct slot_snapshot snapshot;
 	struct log_limit named_limit, conflict_limit, lost_limit, fault_limit;
 };
+
+/* Returns why the local Redis refuses to pause writes, or NULL. A hung or busy one does not. */
+static inline const char *
+slot_pause_refusal(const struct slot *slot)
+{
+	const char *error = slot->errors->writes_error;
+
+	return error[0] != '\0' && reply_fault_is_refusal(slot->writes_fault) ? error : NULL;
+}
 
 /* Returns the record of a master: the local Redis, or else the one with this svip_host_id(). */
 static inline const struct redis_record *

@@ -7,7 +7,8 @@
 #define NET_CONN_ERROR_H
 
 enum conn_error {
-	CONN_ERROR_NONE,            /* no error, or the text is the server's or strerror()'s */
+	CONN_ERROR_NONE,            /* no error, or the text is the server's, or needs no code */
+	CONN_ERROR_REFUSED,         /* nothing listens there */
 	CONN_ERROR_FULL,            /* maxclients is reached */
 	CONN_ERROR_TLS,             /* a TLS mismatch other than the next two */
 	CONN_ERROR_TLS_UNSUPPORTED, /* the server does not answer with TLS */

@@ -45,11 +45,13 @@ count_break(int instance, svip_ms now)
 	b->until = now + BREAKS_APART_MS;
 }
 
-/* Returns true if the error is about Redis' present state, and not about the command. */
+/* Returns true if the result of ROLE shows that the state has ended in which a pause has failed. */
 static bool
-is_passing(const char *error)
+has_passed(enum reply_fault of_pause, enum reply_fault of_role)
 {
-	return strncmp(error, "BUSY ", 5) == 0 || strncmp(error, "LOADING ", 8) == 0;
+	if (of_pause == REPLY_NO_AUTH)
+		return of_role == REPLY_FINE;
+	return (of_pause == REPLY_BUSY || of_pause == REPLY_LOADING) && of_role != of_pause;
 }
 
 static enum redis_role
@@ -86,11 +88,7 @@ on_role(int instance, svip_ms asked, bool master, enum reply_fault fault, enum c
 	if (fault != REPLY_NO_CONNECTION &&
 	    set_redis_auth(context_get()->set, s->conf)->tls == NULL)
 		s->redis_plain_at = clock_ms();
-	if (fault == REPLY_FINE && master_of(instance)->pause.login_failed) {
-		master_of(instance)->pause.login_failed = false;
-		slot_error_set(s->errors->writes_error, "");
-	}
-	if (is_passing(s->errors->writes_error) && strcmp(s->errors->writes_error, text) != 0)
+	if (has_passed(s->writes_fault, fault))
 		slot_error_set(s->errors->writes_error, "");
 	slot_error_set(s->errors->redis_error, text);
 	/* Write only on a change, so that an unused memory page stays unallocated. */
@@ -137,9 +135,9 @@ on_pause_reply(int instance, svip_ms ms, enum reply_fault fault, const char *tex
 	if (ms > 0 && context_get()->set->hold_writes)
 		events_post(.kind = EV_WRITES, .instance = instance, .yes = fine);
 	slot_error_set(s->errors->writes_error, text);
-	master_of(instance)->pause.login_failed = fault == REPLY_NO_AUTH;
+	s->writes_fault = fault;
 	if (ms > 0 && !failover_is_remote(instance) &&
-	    failover_writes(instance, fine, s->errors->writes_error) && fine)
+	    failover_writes(instance, fault, s->errors->writes_error) && fine)
 		return;
 	if (!fine && (news || ms > 0))
 		log_warning(

@@ -150,6 +150,8 @@ last_words(const struct rconn *c, enum rconn_why why, char text[RCONN_TEXT_MAX])
 static enum conn_error
 error_code(const struct rconn *c, enum rconn_why why)
 {
+	if (why == RCONN_REFUSED)
+		return CONN_ERROR_REFUSED;
 	if (why == RCONN_FULL)
 		return CONN_ERROR_FULL;
 	if (why == RCONN_TLS)

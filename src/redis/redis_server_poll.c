@@ -66,7 +66,7 @@ on_role(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
 	struct link *l = ((struct rkeep *)ctx)->ctx;
 	char text[REPLY_TEXT_MAX];
-	bool master, was_busy = l->fault == REPLY_ERROR;
+	bool master, was_busy = l->fault == REPLY_BUSY;
 
 	l->out--;
 	if (reply == NULL)

@@ -34,6 +34,8 @@ fault_of_error(struct span s)
 {
 	if (reply_begins(s, "LOADING"))
 		return REPLY_LOADING;
+	if (reply_begins(s, "BUSY "))
+		return REPLY_BUSY;
 	if (reply_begins(s, "NOAUTH") || reply_begins(s, "WRONGPASS"))
 		return REPLY_NO_AUTH;
 	if (reply_begins(s, "ERR max number of clients"))

@@ -32,6 +32,7 @@ reply_fault_word(enum reply_fault fault)
 		[REPLY_BAD_HOST] = "bad-host",
 		[REPLY_UNKNOWN_MASTER] = "unknown-master",
 		[REPLY_LOADING] = "loading",
+		[REPLY_BUSY] = "busy",
 		[REPLY_NO_AUTH] = "no-auth",
 		[REPLY_FULL] = "too-many-clients",
 		[REPLY_NO_PERMISSION] = "no-permission",

@@ -23,6 +23,7 @@ enum reply_fault {
 	REPLY_BAD_HOST,       /* empty, too long, or neither an address nor a host name */
 	REPLY_UNKNOWN_MASTER, /* Sentinel doesn't monitor that name */
 	REPLY_LOADING,        /* Redis is reading its data */
+	REPLY_BUSY,           /* a script or a module blocks Redis */
 	REPLY_NO_AUTH,        /* NOAUTH, WRONGPASS */
 	REPLY_FULL,           /* maxclients is reached */
 	REPLY_NO_PERMISSION,  /* NOPERM: the ACL forbids the command */
@@ -38,6 +39,13 @@ bool reply_is_error(const struct redisReply *, const char *code);
 enum { REPLY_SKIPPED = 1 };
 /* Returns true for such an error. The reply may be NULL. */
 bool reply_is_too_large(const struct redisReply *);
+
+/* Returns true if the server lacks or forbids this very command, so that waiting will not help. */
+static inline bool
+reply_fault_is_refusal(enum reply_fault fault)
+{
+	return fault == REPLY_NO_PERMISSION || fault == REPLY_NO_SENTINEL || fault == REPLY_ERROR;
+}
 
 /* Returns the fault's name, such as "unknown-master". */
 const char *reply_fault_word(enum reply_fault);

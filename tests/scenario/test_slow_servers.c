@@ -174,3 +174,14 @@ STORY(a_replica_that_still_saves_can_take_over_at_the_next_failover)
 	crash_redis(first_master);
 	expect(2000, "host.? takes the VIP");
 }
+
+STORY(a_hung_redis_is_not_said_to_refuse_the_pause)
+{
+	start(.down_after_ms = 8000);
+	freeze_redis(A, true);
+	for (int i = 0; i < 30; i++) {
+		run(1000);
+		SAYS(svipctl(A, "status"), "!cannot-pause");
+	}
+	CHECK(count("svipd.A *pause writes: no-connection") > 0);
+}

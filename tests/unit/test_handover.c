@@ -191,7 +191,7 @@ writes_wait(void)
 {
 	assert_int_equal(checked(), HANDOVER_PAUSE);
 	assert_int_equal(h->step, HANDOVER_PAUSING);
-	handover_writes(h, true, "");
+	handover_writes(h, REPLY_FINE, "");
 	assert_int_equal(next(), HANDOVER_ASK_INFO);
 	assert_int_equal(h->step, HANDOVER_CATCHING_UP);
 }
@@ -474,11 +474,11 @@ static void
 a_failed_write_pause_fails_the_handover(void **state)
 {
 	checked();
-	handover_writes(h, false, "ERR unknown");
+	handover_writes(h, REPLY_ERROR, "ERR unknown");
 	assert_int_equal(next(), HANDOVER_RESUME);
 	failed("the local Redis does not pause writes: ERR unknown");
 	begin(HANDOVER_LIMIT_MS, HANDOVER_OPERATOR);
-	handover_writes(h, true, ""); /* of somebody else */
+	handover_writes(h, REPLY_FINE, ""); /* of somebody else */
 	checked();
 	assert_int_equal(next(), 0);
 	now += HANDOVER_ANSWER_MS + 1;
@@ -582,7 +582,7 @@ the_pause_is_renewed(void **state)
 	f->master.error = NULL;
 	f->master.is_master = false; /* it refuses writes by itself */
 	assert_int_equal(next(), 0);
-	handover_writes(h, false, "ERR"); /* too late to matter */
+	handover_writes(h, REPLY_ERROR, "ERR"); /* too late to matter */
 	assert_int_equal(next(), 0);
 	assert_int_equal(h->step, HANDOVER_MOVING);
 	f->master.is_master = true; /* Sentinel takes long, and can still promote */
@@ -736,7 +736,7 @@ sentinel_is_steered_past_a_replica_that_is_not_eligible(void **state)
 	survey.sentinel[0].replica[0].age_ms = 1001;
 	assert_int_equal(next(), HANDOVER_PAUSE);
 	assert_int_equal(h->n_choices, 1);
-	handover_writes(h, true, "");
+	handover_writes(h, REPLY_FINE, "");
 	next();
 	info_told();
 	assert_int_equal(next(), REQUEST); /* that would prevent the refresh */
@@ -766,7 +766,7 @@ a_planned_handover_waits_until_sentinel_has_read_the_priority(void **state)
 	next();
 	assert_int_equal(h->step, HANDOVER_PAUSING);
 	assert_true(h->limit > now + HANDOVER_LIMIT_MS - 100);
-	handover_writes(h, true, "");
+	handover_writes(h, REPLY_FINE, "");
 	next();
 	info_told();
 	assert_int_equal(next(), REQUEST | HANDOVER_PAUSE_REPLICAS);
@@ -845,7 +845,7 @@ a_handover_is_timed_by_the_sentinel_that_polls_the_replicas_next(void **state)
 	survey.sentinel[2].listed_ms = 420;
 	assert_int_equal(next() & HANDOVER_PAUSE, HANDOVER_PAUSE);
 	assert_int_equal(h->request.sentinel, 2);
-	handover_writes(h, true, "");
+	handover_writes(h, REPLY_FINE, "");
 	next();
 	info_told();
 	assert_int_equal(next(), REQUEST); /* two replicas that replicate are never paused */
@@ -1400,7 +1400,7 @@ a_running_failover_is_followed(void **state)
 	next();
 	f->failover = FAILOVER_RUNNING;
 	assert_int_equal(next(), HANDOVER_PAUSE);
-	handover_writes(h, true, "");
+	handover_writes(h, REPLY_FINE, "");
 	assert_int_equal(next(), HANDOVER_ASK_INFO);
 	info_told();
 	assert_int_equal(after(2000), HANDOVER_PAUSE);
@@ -1434,7 +1434,7 @@ a_failover_is_followed_at_once_between_two_attempts(void **state)
 	assert_int_equal(next(), 0);
 	f->failover = FAILOVER_RUNNING;
 	assert_int_equal(after(HANDOVER_RETRY_MS / 5), HANDOVER_PAUSE);
-	handover_writes(h, true, "");
+	handover_writes(h, REPLY_FINE, "");
 	assert_int_equal(next(), HANDOVER_ASK_INFO);
 }
 
@@ -1545,7 +1545,7 @@ a_stop_does_not_retry_a_pause_that_redis_will_never_grant(void **state)
 	for (int i = 0; i < 2; i++) {
 		begin(HANDOVER_STOP_MS, HANDOVER_STOPPING);
 		checked();
-		handover_writes(h, false, errors[i]);
+		handover_writes(h, i == 0 ? REPLY_ERROR : REPLY_NO_PERMISSION, errors[i]);
 		assert_int_equal(next(), HANDOVER_ASK_INFO);
 		assert_non_null(strstr(h->line[h->n_lines - 1].text, "may be lost"));
 		info_told();
@@ -1553,7 +1553,7 @@ a_stop_does_not_retry_a_pause_that_redis_will_never_grant(void **state)
 	}
 	begin(HANDOVER_STOP_MS, HANDOVER_STOPPING);
 	checked();
-	handover_writes(h, false, "BUSY Redis is busy running a script");
+	handover_writes(h, REPLY_BUSY, "BUSY Redis is busy running a script");
 	(void)next();
 	assert_int_equal(h->step, HANDOVER_WAITING);
 }
@@ -1594,7 +1594,7 @@ a_pause_that_has_lapsed_needs_the_final_offset(void **state)
 		start(state);
 		is_moving();
 		if (i == REFUSES)
-			handover_writes(h, false, "NOPERM");
+			handover_writes(h, REPLY_NO_PERMISSION, "NOPERM");
 		else
 			f->master.error = "no connection";
 		f->master.gone = i == DEAD;
