@@ -67,6 +67,26 @@ SWEEP_BY(a_master_that_loads_its_new_append_only_file_is_waited_for, 1000, 5000,
 	CHECK(holder() == A && lost_writes() == 0);
 }
 
+/* The peers decide, and may not have surveyed the new master yet. Its load hides the file. */
+SWEEP_BY(a_loading_master_whose_file_is_unknown_is_waited_for, 500, 1000, 250)
+{
+	start(.before = aof_everywhere);
+	SAYS(svipctl_handover(A, "to=10.0.0.12"), SUCCESS);
+	world->redis[A].lag_ms = world->redis[C].lag_ms = 600;
+	run(at);
+	kill_svipd(B);
+	lock_out(A, true);
+	lock_out(C, true);
+	crash_redis(B);
+	lock_out(A, false);
+	lock_out(C, false);
+	run(100);
+	start_redis(B, AOF, 12000);
+	start_svipd(B);
+	run(18000);
+	CHECK(holder() == B && lost_writes() == 0);
+}
+
 /* Without Sentinels, there is no survey that would show it. */
 STORY(a_redis_that_nobody_surveys_is_asked_about_its_file)
 {
