@@ -87,6 +87,26 @@ SWEEP_BY(a_loading_master_whose_file_is_unknown_is_waited_for, 500, 1000, 250)
 	CHECK(holder() == B && lost_writes() == 0);
 }
 
+/* The peers' last survey may be from before the change. */
+SWEEP_BY(the_peers_wait_for_a_loading_master_whose_file_is_new, 500, 2500, 1000)
+{
+	start();
+	world->redis[B].lag_ms = world->redis[C].lag_ms = 600;
+	aof_everywhere();
+	run(at);
+	kill_svipd(A);
+	lock_out(B, true);
+	lock_out(C, true);
+	crash_redis(A);
+	lock_out(B, false);
+	lock_out(C, false);
+	run(100);
+	start_redis(A, AOF, 8000);
+	start_svipd(A);
+	run(12000);
+	CHECK(holder() == A && lost_writes() == 0);
+}
+
 /* Without Sentinels, there is no survey that would show it. */
 STORY(a_redis_that_nobody_surveys_is_asked_about_its_file)
 {
