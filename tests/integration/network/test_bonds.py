@@ -7,12 +7,13 @@ import netns
 import pytest
 from announcements import transitions
 from cluster import Instance
-from drills import fenced, hand_over, wait_ready
+from drills import fenced, hand_over
 from netns import eventually, ip, within
 from observer import Prober
 from stacked import Bonded
 from vips import VIP, VIP6
 
+BURST = 10  # seconds for which a new holder announces
 ALB_DELAY = 2  # seconds after which a balance-alb bond corrects its neighbours' caches
 
 pytestmark = pytest.mark.root
@@ -48,9 +49,9 @@ def test_a_handover_a_lost_cable_and_the_fence_work_on_a_bond(make_cluster, mode
 def test_neighbours_of_a_balance_alb_bond_leave_a_card_that_has_lost_its_cable(make_cluster):
     c = make_bonded(make_cluster, "balance-alb", True, VIP)
     client, second = c.hosts["client"], c.second_mac("h1")
-    wait_ready(c, "h1")
+    time.sleep(BURST)  # those announcements would correct the caches, too
 
-    # The bond repeats its answer to a new neighbour, unless ARP requests keep postponing that. svipd's first announcements are over by then.
+    # The bond repeats its answer to a new neighbour, unless ARP requests keep postponing that.
     asker = Prober(client, [c.address("h1")], {}, period=3600)
     try:
         eventually(lambda: len(asker.answers()) > 1, "the bond sends ARP replies of its own")
