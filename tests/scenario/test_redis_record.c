@@ -152,3 +152,16 @@ SWEEP_BY(new_save_points_are_never_quoted_as_empty, 0, 6000, 3000)
 	}
 	SAYS(svipctl(A, "status"), "but the master has save");
 }
+
+/* The query for its save points stays unanswered. */
+STORY(a_cache_that_hangs_before_it_crashes_is_not_waited_for)
+{
+	start(.before = persist_only_on_c);
+	lock_out(B, true);
+	lock_out(C, true);
+	run(700);
+	freeze_redis(A, true);
+	run(600);
+	crash_redis(A);
+	expect(1000, FAILOVER);
+}
