@@ -30,14 +30,14 @@ struct redis_record {
 };
 
 /*
- * The only writer. A reply that a later query has overtaken changes nothing. If Redis no longer shows
- * how it persists, only a "no" is forgotten: an outdated one could make svipd discard data.
+ * The only writer. A reply that a later query has overtaken changes nothing. If Redis no longer
+ * shows how it persists, only a "no" is forgotten: an outdated one could make svipd discard data.
  */
 void redis_record_note(struct redis_record *, enum redis_fact, uint64_t value, svip_ms asked);
 
 /*
- * Returns what a master is at least set up to keep. Its append-only file counts as complete, because a
- * restart shows whether it was: see durability_restored_aof().
+ * Returns what a master is at least set up to keep. Its append-only file counts as complete,
+ * because a restart shows whether it was: see durability_restored_aof().
  */
 enum durability redis_record_durability(const struct redis_record *);
 

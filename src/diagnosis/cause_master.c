@@ -124,7 +124,7 @@ cause_master_virtual(struct cause *c)
 }
 
 /*
- * Returns true if the Sentinels that report another run id have read it before svipd's recent start.
+ * Returns true if the Sentinels that report another run id have read it before svipd started.
  * That id may then be the local Redis' own, from before a restart that svipd has not seen.
  */
 static bool

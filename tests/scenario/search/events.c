@@ -289,7 +289,7 @@ apply_cuts(int h)
 	}
 }
 
-/* Extends the episodes that have ended by the host's slow start. Returns its next step, or INT_MAX. */
+/* Extends the episodes that are over by the slow start. Returns its next step, or INT_MAX. */
 static int
 track_boot(int h)
 {
