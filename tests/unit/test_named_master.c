@@ -105,6 +105,13 @@ redis_server_info(
 	return 0;
 }
 
+int
+redis_server_get_setting(
+    struct redis_server *r, int instance, const char *name, redis_server_setting *told)
+{
+	return 0;
+}
+
 void
 sentinel_poll(struct sentinels *s, int instance)
 {
