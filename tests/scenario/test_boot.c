@@ -283,6 +283,21 @@ SWEEP_BY(clients_do_not_wait_for_the_load_after_a_restart_of_both_services, 0, 7
 	CHECK(count(FAILOVER) == 1 && lost_writes() == 0 && healthy() && holder() != A);
 }
 
+/* The master's own Sentinel has had answers from the loading Redis that nobody else could see. */
+SWEEP_BY(clients_do_not_wait_for_a_load_that_began_before_the_network_was_up, 1200, 1800, 300)
+{
+	start();
+	power_off(A);
+	isolate(A);
+	run(200);
+	world->host[A].on = true;
+	start_redis(A, SNAPSHOT, 20000);
+	start_sentinel(A);
+	run(at);
+	heal();
+	BETWEEN(expect(7000, "host.[BC] takes the VIP"), 0, 6500);
+}
+
 /* Nobody would pause the old master, and its load ends while it still has the VIP. */
 STORY(the_peers_leave_a_loading_master_whose_vip_has_outlived_its_svipd)
 {
