@@ -392,3 +392,20 @@ STORY(status_does_not_blame_the_host_names_for_a_new_run_id)
 	SAYS(svipctl_status(A), "!/etc/hosts");
 	expect(10000, "host.? takes the VIP");
 }
+
+/* The peers have tried ever more rarely to hand over a master without its svipd. */
+STORY(a_fault_after_a_long_boot_does_not_inherit_its_retries)
+{
+	start();
+	for (int h = A; h <= C; h++)
+		power_off(h);
+	reset_and_load(A, 120000);
+	power_on(B, SNAPSHOT);
+	power_on(C, SNAPSHOT);
+	run(120020);
+	start_svipd(A);
+	run(4000);
+	CHECK(healthy() && holder() == A);
+	power_off(A);
+	expect(5500, "host.[BC] takes the VIP");
+}
