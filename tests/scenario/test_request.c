@@ -308,7 +308,8 @@ STORY(without_the_permission_another_sentinel_replaces_a_dead_master)
 STORY(a_permission_that_is_granted_meanwhile_is_used)
 {
 	start(.before = refuse_cancelling);
-	aof_on_a();
+	for (int host = A; host <= C; host++)
+		persist(host, AOF);
 	run(1000);
 	lose_the_target();
 	start_redis(A, AOF, 0);
