@@ -24,11 +24,11 @@ static const struct {
 } rules[SEARCH_RULES] = {
 	[NEVER_TWO] = { "never-two", 0 },
 	[ENDS_WELL] = { "ends-well", 5 },
-	[MOST_DATA] = { "most-data", 2 },
-	[BOUND] = { "bound", 2 },
-	[TRUTH] = { "truth", 18 },
+	[MOST_DATA] = { "most-data", 8 },
+	[BOUND] = { "bound", 4 },
+	[TRUTH] = { "truth", 24 },
 	[PAUSED] = { "paused", 0 },
-	[NO_HARM] = { "no-harm", 45 },
+	[NO_HARM] = { "no-harm", 52 },
 };
 static const struct {
 	const char *name;
