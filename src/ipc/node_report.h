@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * What a node tells its peers about its Redis, and about what keeps it from holding the VIP. Only
- * for diagnosis: no decision rests on it.
+ * What a node tells its peers about its Redis, and about what keeps it from holding the VIP. A
+ * report may start a probe, but is never the evidence for a failover.
  */
 #ifndef IPC_NODE_REPORT_H
 #define IPC_NODE_REPORT_H
