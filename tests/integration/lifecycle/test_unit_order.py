@@ -10,7 +10,8 @@ from cluster import REPO, SENTINEL_PORT, program
 from netns import eventually
 from servers import Server, needs_systemd, write
 
-pytestmark = [pytest.mark.root, needs_systemd]
+# The master is always the distribution's Redis, whose snapshot a replica with Redis 6.2 cannot load.
+pytestmark = [pytest.mark.root, pytest.mark.redis7, needs_systemd]
 
 UNITS = "/etc/systemd/system"
 ONE_UNIT = "1.1.0"  # the last release without svipd-stop.service
