@@ -23,12 +23,24 @@ loses_more(const struct schedule *s, const struct outcome *with, const struct ou
 	       price_ms + MAX(alone->outage_ms - with->outage_ms, 0) * (alone->lost > 0);
 }
 
+/*
+ * Returns how much longer a raised auto-failover-after leaves the VIP unattended. With several
+ * faults, VIP_UNATTENDED covers that time.
+ */
+static int
+count_chosen_wait_ms(const struct schedule *s, const struct outcome *with)
+{
+	enum { DEFAULT_AFTER_MS = 2000 };
+
+	return s->one_fault ? MIN(with->unattended_ms, s->after_ms - DEFAULT_AFTER_MS) : 0;
+}
+
 /* Returns the part of the outage that counts as harm, or 0. */
 static int
 excess_outage_ms(const struct schedule *s, const struct outcome *with, const struct outcome *alone)
 {
 	int price_ms =
-	    CHANCE_MS + with->blocked_ms +
+	    CHANCE_MS + with->blocked_ms + count_chosen_wait_ms(s, with) +
 	    MAX(with->n_takeovers, 1) * (s->lease_ms + s->guard_ms + s->poll_ms + s->load_ms);
 
 	if ((alone->lost - with->lost) * TICK_MS > BOUND_MS)

@@ -70,3 +70,18 @@ SWEEP_BY(a_lost_write_without_a_reply_excuses_only_the_report_of_its_own_takeove
 	CHECK(count_false_reports(&s, o, at) == 0);
 	CHECK(count_false_reports(&s, o, 4 - at) == 1);
 }
+
+/* The holder's svipd is dead, and the peers must wait for 20 s. They may not wait twice as long. */
+SWEEP_BY(a_raised_auto_failover_after_excuses_only_its_own_wait, 23000, 43000, 20000)
+{
+	static const struct schedule s = { .one_fault = true, .hosts = 3, .after_ms = 20000 };
+	static struct outcome with, alone;
+
+	start(.cold = true);
+	with.outage_ms = with.unattended_ms = at;
+	CHECK(verdict_init(NULL, false, true));
+	verdict_begin(&s);
+	rule_no_harm(&s, &with, &alone);
+	verdict_end(&s, "", true);
+	CHECK(verdict_failures() == (at > 2 * s.after_ms));
+}
