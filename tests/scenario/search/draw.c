@@ -120,7 +120,7 @@ draw_settings(struct schedule *s)
 	s->handover_on_stop = s->auto_failover != percent(varied / 4);
 	if (!s->auto_failover)
 		return;
-	s->after_ms = percent(varied / 2) ? spread(1000, 600000) : 2000;
+	s->after_ms = percent(varied / 2) ? spread(1000, 600000) : DEFAULT_AFTER_MS;
 	s->expedite_ms = !percent(varied / 2) ? 300 : percent(20) ? 0 : spread(100, 60000);
 	if (s->one_fault && s->seed % 7 == 0) /* the choice that the manual offers */
 		s->expedite_ms = 20000;

@@ -30,8 +30,6 @@ loses_more(const struct schedule *s, const struct outcome *with, const struct ou
 static int
 count_chosen_wait_ms(const struct schedule *s, const struct outcome *with)
 {
-	enum { DEFAULT_AFTER_MS = 2000 };
-
 	return s->one_fault ? MIN(with->unattended_ms, s->after_ms - DEFAULT_AFTER_MS) : 0;
 }
 

@@ -31,6 +31,7 @@
 #define EACH_HOST(h) for (int h = 0; h < world->n_hosts; h++)
 
 enum { SCHEDULE_EVENTS_MAX = 5, TAKEOVERS_MAX = 64, SESSION_MS = 7200000 };
+enum { DEFAULT_AFTER_MS = 2000 }; /* of auto-failover-after */
 
 /* ---- the schedule ---- */
 
