@@ -47,6 +47,7 @@ done <<EOF
 -m machines 201057
 -m flips 101752
 -m changes 572416
+-m changes 827969573
 -m early-changes 266
 EOF
 # Searching for the mutants takes minutes (mutants.sh). This only checks that their patches still apply.

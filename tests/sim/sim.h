@@ -134,7 +134,7 @@ struct kernel {
 	uint64_t gen;         /* of the addresses' lifetime */
 	bool fence;           /* the packet filter is there, and open until open_until only */
 	sim_us open_until;
-	svip_ms until;              /* end of the lease that svipd told it last */
+	svip_ms until;              /* end of the lease that svipd last ordered or inherited */
 	svip_ms lease_ms, guard_ms; /* of that svipd */
 	int n_lists;
 	uint32_t list[2]; /* hosts of Sentinels: the hold needs a majority of each list */

@@ -316,7 +316,7 @@ run_start(struct sim *s, struct event *e)
 	struct kernel *k = &s->kernel[x];
 	struct node *n = &s->node[x];
 	bool there = k->there && (!k->fence || s->now < k->open_until);
-	svip_ms now = kernel_ms(s, x);
+	svip_ms now = kernel_ms(s, x), recorded_until = k->record_until;
 
 	if (n->process == ENDED || n->life != e->gen)
 		return;
@@ -331,6 +331,8 @@ run_start(struct sim *s, struct event *e)
 		say(s, "node %d goes on with the hold at epoch %llu, %d ms are left", x,
 		    (unsigned long long)k->record_epoch, (int)(k->record_until - now));
 		n->there = true;
+		/* The last order may have been a shorter one that never reached the record. */
+		k->until = recorded_until;
 		s->inherited++;
 		node_post(s, x,
 		    &(struct core_event){ .kind = EV_INHERIT,
