@@ -71,8 +71,8 @@ void holds_clear(uint64_t id);
 
 /*
  * Returns until when, after holds_clear(), the lease state file might still show the instance as
- * held to the next svipd. That time is never after the end of the released lease, and is in the
- * past once the write is done.
+ * held to the next svipd. That time is at most one lease after the release, and is in the past
+ * once the write is done.
  */
 svip_ms holds_filed_until(uint64_t id);
 
