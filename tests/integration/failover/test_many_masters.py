@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Many masters leave one host at once, and the Sentinels must save each failover on a slow disk."""
+"""Many masters start on one host or leave it at once, and that must not overload the servers."""
+import re
 import signal
 
 import pytest
@@ -40,3 +41,30 @@ def test_a_slow_disk_puts_no_sentinel_into_tilt(make_cluster, tmp_path_factory, 
         assert c.hosts["h1"].procs.pop("svipd").wait(20) == 0
         # A new holder's last report of its Redis may be from before the promotion.
         assert [line for node in c.nodes for line in c.hosts[node].log().splitlines() if "outage" in line and "is a replica" in line] == []
+
+
+def test_the_check_of_empty_masters_does_not_flood_them_with_reconnections(make_cluster):
+    """Without Sentinels, the check at svipd's start lasts for 1,000 ticks. All masters together may disconnect once in each."""
+    c = make_cluster(instances=[Instance(f"m{i}", 7000 + i, [f"10.77.0.{100 + i}"]) for i in range(8)],
+                     start=False, probe=False, down_after=60000, log_level="info")
+    c.start(svipd=False)
+    for node in c.sentinels:
+        c.end(node, "sentinel")
+    for node in c.nodes:
+        c.start_svipd(node)
+    samples = [None]
+
+    def count_reconnections(instance):
+        with c.redis("h1", instance.port) as r:
+            return int(re.search(r"sync_partial_ok:(\d+)", r.call("INFO", "stats"))[1])
+
+    def have_ended():
+        samples.append([count_reconnections(instance) for instance in c.instances])
+        return min(samples[-1]) > 0 and samples[-1] == samples[-2]
+    eventually(have_ended, lambda: f"every master has disconnected its replicas, and has stopped that: {samples[-2:]}", patience=30, every=2)
+    replicas = len(c.nodes) - 1
+    assert sum(samples[-1]) <= 1100 * replicas
+    for node in c.sentinels:
+        c.start_sentinel(node)
+    for instance in c.instances:
+        c.wait_holder("h1", instance=instance)
