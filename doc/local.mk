@@ -45,6 +45,7 @@ dist_plots_DATA = \
 	%D%/bench/power-stall.svg \
 	%D%/bench/power.svg \
 	%D%/bench/reboot.svg \
+	%D%/bench/reset.svg \
 	%D%/bench/restart-all.svg \
 	%D%/bench/restart-behind.svg \
 	%D%/bench/restart-empty.svg \
