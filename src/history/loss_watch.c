@@ -151,7 +151,7 @@ keeps_earlier_end(int instance, const struct loss_watch *w, const struct replica
 	/* This is the first sample since a promotion, or else since svipd has started. */
 	if (w->own.end.replid == 0)
 		return !may_serve && w->master.fork.replid == 0;
-	return !may_serve || info->n == 0 || !info->replica[0].online;
+	return !may_serve || replication_count_online(info) == 0;
 }
 
 void

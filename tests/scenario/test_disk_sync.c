@@ -92,10 +92,15 @@ STORY(the_promotion_of_a_complete_copy_is_not_reported_as_a_loss)
 	never(ALARM);
 }
 
-/* The operator has restored the snapshot, and no client has written since. */
-STORY(a_restore_is_not_booked_on_the_next_failover)
+/*
+ * The operator has restored the snapshot, and no client has written since. At 1 and 2, one replica
+ * or the other is still copying it.
+ */
+SWEEP_BY(a_restore_is_not_booked_on_the_next_failover, 0, 2, 1)
 {
 	start(.before = sync_by_disk);
+	if (at > 0)
+		world->redis[at == 1 ? B : C].transfer_ms = 8000;
 	svipctl(A, "auto-failover pause");
 	world->client[0].workload = IDLES;
 	run(1000);
@@ -106,7 +111,7 @@ STORY(a_restore_is_not_booked_on_the_next_failover)
 	svipctl(A, "auto-failover resume");
 	run(2000);
 	crash_redis(A);
-	run(12000);
-	CHECK(count(COPIED) == 2 && healthy());
+	run(at == 0 ? 12000 : 20000);
+	CHECK(count(COPIED) == (at == 0 ? 2 : 1) && healthy());
 	never(ALARM);
 }
