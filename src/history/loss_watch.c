@@ -112,9 +112,6 @@ read_rejected(int instance, struct loss_watch *w, const struct replication_info 
 static void
 read_link(int instance, struct loss_watch *w, const struct dataset *data)
 {
-	/* A master that has loaded an append-only file has more than the offset of its base. */
-	if (data->aof && data->fork.replid != w->master.fork.replid && data->master)
-		return;
 	if (loss_links_add(&w->own.links, &(struct loss_link){ data->at.replid, data->fork }))
 		move_log_put(instance, &w->own);
 }
