@@ -94,7 +94,7 @@ enum dataset_verdict {
 };
 
 /*
- * Compares the restarted master with a replica. Numbers of keys are never compared: a replica that
+ * Compares the restarted master with a replica, but not by their numbers of keys: a replica that
  * lags behind deletions has more, and a few keys can hold all the data.
  */
 enum dataset_verdict dataset_judge_restart(
