@@ -156,14 +156,17 @@ def test_restarts_and_stops_of_everything_keep_the_data(make_cluster, product):
 def test_a_backup_that_is_restored_while_everything_is_stopped_stays(make_cluster, product):
     c, h1, h2, h3 = begin(make_cluster, product, redis="")
     call(c, "h1", "SAVE")
-    h1.sh("cp /var/lib/$R/dump.rdb backup.rdb")
+    h1.sh("install -m 0600 /var/lib/$R/dump.rdb backup.rdb")
     fill(c, "h1", "newer")
     for host in h3, h2, h1:
         host.type("systemctl stop svipd")
     for command in "systemctl stop $R-sentinel", "systemctl stop $R-server":
         for host in h1, h2, h3:
             host.type(command)
-    h1.sh("cp backup.rdb /var/lib/$R/dump.rdb; systemctl start $R-server $R-sentinel svipd")
+    restore, = recipes("OPERATE.md", "Restore a backup")
+    lines = re.search(r"^install .* mv [^\n]*", restore, re.S | re.M)[0].splitlines()
+    h1.sh("\n".join(line for line in lines if not line.startswith("svipctl")))
+    h1.sh("systemctl start $R-server $R-sentinel svipd")
     h1.type("svipctl auto-failover pause")
     for host in h2, h3:
         host.sh("systemctl start $R-server $R-sentinel svipd")
