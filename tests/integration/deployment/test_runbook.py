@@ -590,8 +590,9 @@ def test_a_foreign_master_has_overwritten_the_data(make_cluster, product, auto_f
         eventually(lambda: all(info(c, name).get("master_host") == c.address("client") for name in c.nodes), "all hosts follow staging",
                    patience=70, every=1)
         assert take_the_master_back(c, *hosts) == [0] * 3
-    for host in hosts:
-        host.sh("! grep -ra before /var/lib/$R")
+    for host in hosts:  # Redis removes the old append-only file only when it has written the new one.
+        eventually(lambda: not host.sh("grep -rla before /var/lib/$R || true").strip(),
+                   f"no file on {host.name} has the old keys", every=1)
     eventually(c.holders, c.describe, patience=40)
     forget_staging(c, hosts)
     master, = (host for host in hosts if host.name in c.holders())
