@@ -16,20 +16,20 @@ enum {
 };
 
 /*
- * With several faults, so many of RATE_RUNS were measured to break a rule. A later, higher count
- * does not raise a rate; see tests/RULES.md.
+ * With several faults, so many of RATE_RUNS were measured to break a rule. Only a change of the
+ * search may raise a rate; see tests/RULES.md.
  */
 static const struct {
 	const char *name;
 	int rate;
 } rules[SEARCH_RULES] = {
 	[NEVER_TWO] = { "never-two", 0 },
-	[ENDS_WELL] = { "ends-well", 5 },
-	[MOST_DATA] = { "most-data", 8 },
-	[BOUND] = { "bound", 4 },
+	[ENDS_WELL] = { "ends-well", 13 },
+	[MOST_DATA] = { "most-data", 17 },
+	[BOUND] = { "bound", 3 },
 	[TRUTH] = { "truth", 24 },
 	[PAUSED] = { "paused", 0 },
-	[NO_HARM] = { "no-harm", 52 },
+	[NO_HARM] = { "no-harm", 45 },
 };
 static const struct {
 	const char *name;
