@@ -153,19 +153,25 @@ def test_restarts_and_stops_of_everything_keep_the_data(make_cluster, product):
 
 
 @on_hosts
-def test_a_backup_that_is_restored_while_everything_is_stopped_stays(make_cluster, product):
-    c, h1, h2, h3 = begin(make_cluster, product, redis="")
+@pytest.mark.parametrize("redis", ["", SAFE], ids=["snapshot", "append-only file"])
+def test_a_backup_that_is_restored_while_everything_is_stopped_stays(make_cluster, product, redis):
+    c, h1, h2, h3 = begin(make_cluster, product, redis)
     call(c, "h1", "SAVE")
     h1.sh("install -m 0600 /var/lib/$R/dump.rdb backup.rdb")
     fill(c, "h1", "newer")
+    h1.follows("Stop and start everything", says="Redis is running", status=1)
     for host in h3, h2, h1:
         host.type("systemctl stop svipd")
     for command in "systemctl stop $R-sentinel", "systemctl stop $R-server":
         for host in h1, h2, h3:
             host.type(command)
-    restore, = recipes("OPERATE.md", "Restore a backup")
-    lines = re.search(r"^install .* mv [^\n]*", restore, re.S | re.M)[0].splitlines()
-    h1.sh("\n".join(line for line in lines if not line.startswith("svipctl")))
+    files = h1.sh("ls -lR /var/lib/$R")
+    for mistake in "mv backup.rdb good.rdb", "head -c -20 good.rdb >backup.rdb":
+        h1.sh(mistake)
+        h1.follows("Stop and start everything", status=1)
+        assert h1.sh("ls -lR /var/lib/$R") == files
+    h1.sh("mv good.rdb backup.rdb")
+    h1.follows("Stop and start everything", says=" restored exit")
     h1.sh("systemctl start $R-server $R-sentinel svipd")
     h1.type("svipctl auto-failover pause")
     for host in h2, h3:
