@@ -543,7 +543,10 @@ def take_the_master_back(c, master, *replicas):
 
 
 def forget_staging(c, hosts):
+    list_masters = "env -u REDISCLI_AUTH $R-cli -e -p 26379 SENTINEL MASTERS"
     for host in hosts:
+        eventually(lambda: "failover_in_progress" not in host.type(list_masters, says="flags", own=ASKPASS),
+                   f"the Sentinel on {host.name} has ended its failover", every=1)
         host.follows("Reset the Sentinels", own=ASKPASS)
     assert [(view["replicas"], view["sentinels"]) for view in c.views().values()] == [(2, 3)] * 3
 
