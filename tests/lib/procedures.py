@@ -4,6 +4,7 @@
 import re
 import shlex
 import textwrap
+from contextlib import contextmanager
 
 import netns
 import pytest
@@ -69,6 +70,16 @@ class Host(Server):
         self.c.boot(self.name, programs=False)
         self._power_on(*self.arguments)
         eventually(lambda: self.systemctl("is-active", "test.target")[0] == 0, "its services run", every=0.5, patience=60)
+
+    @contextmanager
+    def hold_redis_starting(self):
+        """Keeps the unit of a stopped Redis "activating", as it is during a load, and stops it afterwards."""
+        delay = "/run/systemd/system/$R-server.service.d"
+        self.sh(f"mkdir -p {delay}; printf '[Service]\\nExecStartPre=+/bin/sleep 80\\n' >{delay}/delay.conf; systemctl daemon-reload")
+        self.sh("systemctl start --no-block $R-server")
+        eventually(lambda: "activating" in self.sh("systemctl show -p ActiveState $R-server"), "the unit is starting")
+        yield
+        self.sh(f"systemctl stop $R-server; rm {delay}/delay.conf; systemctl daemon-reload")
 
     def kill(self):
         if self.group.exists():

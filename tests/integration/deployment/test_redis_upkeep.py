@@ -166,12 +166,8 @@ def test_a_backup_that_is_restored_while_everything_is_stopped_stays(make_cluste
         for host in h1, h2, h3:
             host.type(command)
     files = h1.sh("ls -lR /var/lib/$R")
-    delay = "/run/systemd/system/$R-server.service.d"  # The unit stays "activating", as it does during a load.
-    h1.sh(f"mkdir -p {delay}; printf '[Service]\\nExecStartPre=+/bin/sleep 80\\n' >{delay}/delay.conf; systemctl daemon-reload")
-    h1.sh("systemctl start --no-block $R-server")
-    eventually(lambda: "activating" in h1.sh("systemctl show -p ActiveState $R-server"), "the unit is starting")
-    h1.follows("Stop and start everything", says="Redis is running", status=1)
-    h1.sh(f"systemctl stop $R-server; rm {delay}/delay.conf; systemctl daemon-reload")
+    with h1.hold_redis_starting():
+        h1.follows("Stop and start everything", says="Redis is running", status=1)
     for mistake, error in ("mv backup.rdb good.rdb", "backup.rdb"), ("head -c -20 good.rdb >backup.rdb", "RDB ERROR"):
         h1.sh(mistake)
         h1.follows("Stop and start everything", says=error, status=1)
