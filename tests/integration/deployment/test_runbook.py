@@ -425,7 +425,10 @@ def test_a_host_is_replaced_from_top_to_bottom(make_cluster, product, address):
     new.repeats("Replace a host")
     h1.follows("Replace a host", 1, says="not a connected replica", status=1)
     copy_files(h2, new, lambda: h2.repeats("Replace a host", 1, variables=variables))
-    assert "Redis runs there" in h1.sh(f"touch input; ({h2.path('/root/command').read_text()}) || :")
+    unpack = f"touch input; ({h2.path('/root/command').read_text()}) || :"
+    assert "Redis runs there" in h1.sh(unpack)
+    with new.hold_redis_starting():
+        assert "Redis runs there" in new.sh(unpack)
     new.repeats("Replace a host", 2)
     if new is not h3:
         h2.sh(f"sed s/10.77.0.13/10.77.0.14/ {CONF} >new.conf")
