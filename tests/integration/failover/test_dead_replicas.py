@@ -19,6 +19,7 @@ def has_settled_on(c, sentinel, master):
 
 @pytest.mark.parametrize("dead", [120, 3000])
 def test_a_handover_works_among_dead_replicas_and_status_suggests_a_reset(make_cluster, dead):
+    """With 3,000, each Sentinel can need half a core for reconnecting. On two slow cores, the test then meets a limit of RARE.md."""
     lines = "".join(f"sentinel known-replica mymaster 127.0.0.1 {10000 + i}\n" for i in range(dead))
     c = make_cluster(sentinel=lines, lease=3.0, down_after=3000)
     writer = c.writer()
