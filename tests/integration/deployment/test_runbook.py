@@ -550,6 +550,7 @@ def forget_staging(c, hosts):
     for host in hosts:
         eventually(lambda: "failover_in_progress" not in host.type(list_masters, says="flags", own=ASKPASS),
                    f"the Sentinel on {host.name} has ended its failover", every=1)
+    for host in hosts:
         host.follows("Reset the Sentinels", own=ASKPASS)
     assert [(view["replicas"], view["sentinels"]) for view in c.views().values()] == [(2, 3)] * 3
 
