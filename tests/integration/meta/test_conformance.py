@@ -269,7 +269,8 @@ def paused_replica_copies_a_master_by_disk_without_the_delay(s):
     s.do("lock_out", "B", False)
     s.see_call("B", "CLIENT PAUSE 600000 ALL")
     s.do("freeze", "A", False)
-    s.until(lambda: str(s.info("A")).count("state=online") == 2, "the replica has the snapshot")
+    # A replica is "online" once the file has been sent. It answers LOADING despite the pause, and confirms an offset only after the load.
+    s.until(lambda: len(re.findall("state=online,offset=[1-9]", str(s.info("A")))) == 2, "the replica has loaded the snapshot")
     s.see_call("B", "PING", timeout=0.3)
     s.see("changes since the master has saved", s.info("A")["rdb_changes_since_last_save"])
     restart(s, "A")
