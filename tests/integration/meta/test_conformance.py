@@ -532,9 +532,10 @@ def loading_replica_rejects_the_only_replicaof(s):
     s.sleep(11)  # longer than Sentinel's timeout for one replica
     s.see("state", s.master("A")["failover-state"])
     s.see("flags of C", s.replica("A", "C")["flags"])
-    s.see_call("A", "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster;SENTINEL SET mymaster failover-timeout 1")
-    s.see_events("A", "+switch-master")
     s.until_info("C", loading=0)
+    # This timeout has passed already. It is also how long Sentinel waits after the switch before it corrects C.
+    s.see_call("A", "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster;SENTINEL SET mymaster failover-timeout 10000")
+    s.see_events("A", "+switch-master")
     s.see("master of C", s.info("C")["master_host"])
 
 
@@ -551,7 +552,7 @@ def leader_at_its_timeout_only_logs_that_it_repoints_a_replica(s):
     leave_the_leader_waiting(s)
     s.see_call("C", "REPLICAOF {A} 6379")  # so that another command from the leader would show
     s.until(lambda: s.replica("A", "C")["master-host"] == s.address("A"), "the leader has a link to C")
-    s.see_call("A", "SENTINEL SET mymaster failover-timeout 7")
+    s.see_call("A", "SENTINEL SET mymaster failover-timeout 5000")  # with less, Sentinel would correct C a second after the switch
     s.see_events("A", "+switch-master")
     s.see_call("A", "SENTINEL SET mymaster failover-timeout 180000")
     s.until(lambda: s.replica("A", "C")["runid"], "the leader has a new link to C")
