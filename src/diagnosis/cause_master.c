@@ -455,7 +455,6 @@ cause_dead_replicas(struct cause *c)
 	if (check->dead < MANY || check->dead_at >= c->set->n_sentinels)
 		return false;
 	cause_next(c, "follow \"Reset the Sentinels\" in OPERATE.md");
-	return cause_say(c,
-	    "%s: Sentinel %s lists %d dead replicas and keeps reconnecting to them; failovers still work",
+	return cause_say(c, "%s: Sentinel %s lists %d dead replicas and keeps reconnecting to them",
 	    c->conf->name, text_host(&c->set->sentinel[check->dead_at]), check->dead);
 }
