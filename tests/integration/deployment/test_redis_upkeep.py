@@ -92,9 +92,11 @@ def test_two_backups_are_taken_and_restored(make_cluster, product, redis):
         h2.follows("Take a backup")
     first, second = (file.read_bytes() for file in sorted(h2.path("/root").glob("backup-*")))
 
-    for host, backup, error in (h1, first[:-20], "RDB ERROR"), (h2, first, "this host is a replica"):
+    for host, backup, password, error in ((h1, first[:-20], REDIS_PASSWORD, "RDB ERROR"), (h2, first, REDIS_PASSWORD, "this host is a replica"),
+                                          (h2, first, "mistyped", "WRONGPASS")):
         host.path("/root/backup.rdb").write_bytes(backup)
-        host.follows("Restore a backup", says=error, status=1)
+        host.follows("Restore a backup", password=password, says=error, status=1)
+        assert not list(host.path(f"/var/lib/{product}").glob("before-restore-*"))
         assert "paused" not in host.sh("svipctl status") and keys(c) == [["first", "old", "second"]] * 3
     for backup, expected in (first, ["first", "old"]), (second, ["first", "old", "second"]):
         call(c, "h1", "SET", "newer", "1")
