@@ -552,7 +552,7 @@ def leader_at_its_timeout_only_logs_that_it_repoints_a_replica(s):
     leave_the_leader_waiting(s)
     s.see_call("C", "REPLICAOF {A} 6379")  # so that another command from the leader would show
     s.until(lambda: s.replica("A", "C")["master-host"] == s.address("A"), "the leader has a link to C")
-    s.see_call("A", "SENTINEL SET mymaster failover-timeout 5000")  # with less, Sentinel would correct C a second after the switch
+    s.see_call("A", "SENTINEL SET mymaster failover-timeout 5000")  # also how long Sentinel waits after the switch before it corrects C
     s.see_events("A", "+switch-master")
     s.see_call("A", "SENTINEL SET mymaster failover-timeout 180000")
     s.until(lambda: s.replica("A", "C")["runid"], "the leader has a new link to C")
