@@ -92,8 +92,9 @@ def test_two_backups_are_taken_and_restored(make_cluster, product, redis):
         h2.follows("Take a backup")
     first, second = (file.read_bytes() for file in sorted(h2.path("/root").glob("backup-*")))
 
-    for host, backup, password, error in ((h1, first[:-20], REDIS_PASSWORD, "RDB ERROR"), (h2, first, REDIS_PASSWORD, "this host is a replica"),
-                                          (h2, first, "mistyped", "WRONGPASS")):
+    for host, backup, password, error in ((h1, first[:-20], REDIS_PASSWORD, "RDB ERROR"),
+                                          (h2, first, REDIS_PASSWORD, "slave this host is a replica"),
+                                          (h2, first, "mistyped", "NOAUTH.*password is wrong")):
         host.path("/root/backup.rdb").write_bytes(backup)
         host.follows("Restore a backup", password=password, says=error, status=1)
         assert not list(host.path(f"/var/lib/{product}").glob("before-restore-*"))
