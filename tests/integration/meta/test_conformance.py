@@ -548,6 +548,13 @@ def leave_the_leader_waiting(s):
 
 
 @sequence(sentinels=True)
+def short_timeout_ends_the_wait_of_a_leader(s):
+    leave_the_leader_waiting(s)
+    s.see_call("A", "SENTINEL SET mymaster failover-timeout 7")  # as svipd does
+    s.see_events("A", "+switch-master")
+
+
+@sequence(sentinels=True)
 def leader_at_its_timeout_only_logs_that_it_repoints_a_replica(s):
     leave_the_leader_waiting(s)
     s.see_call("C", "REPLICAOF {A} 6379")  # so that another command from the leader would show
