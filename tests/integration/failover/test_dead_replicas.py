@@ -25,6 +25,7 @@ def test_a_handover_works_among_dead_replicas_and_status_suggests_a_reset(make_c
     writer = c.writer()
     cause = eventually(lambda: causes(c, "h1").get("dead-replicas"), "status reports them", every=0.5, patience=30)
     assert f"lists {dead} dead replicas" in cause["text"] and "Reset the Sentinels" in cause["next"]
+    assert cause["text"].endswith("keeps reconnecting to them"), "it promises nothing about failovers"
     assert "OPERATE.md" in c.svipctl("h1", "status").stdout
     assert not any("exceeds svipd" in c.hosts[name].log() for name in c.nodes), "no reply was too large"
 
