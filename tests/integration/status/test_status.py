@@ -190,7 +190,8 @@ def test_check_notes_what_differs_from_the_recommended_settings_with_commands_th
         ignore_errors = set(redis.call("CONFIG", "GET", "replica-ignore-disk-write-errors")[:1])  # Redis 6.2 lacks it
     found = notes()
     assert set(found) == {"appendonly", "min-replicas-to-write", "repl-diskless-sync", "repl-diskless-sync-delay", "down-after",
-                          "failover-timeout", "fence"} | ignore_errors
+                          "crash-memcheck-enabled", "failover-timeout", "fence"} | ignore_errors
+    assert "is yes on each host, and not no:" in found["crash-memcheck-enabled"]["detail"]
     assert found["appendonly"]["remedy_commands"] == [] and "Turn on the append-only file" in found["appendonly"]["remedy"]
     assert len(found["failover-timeout"]["remedy_commands"]) == 3
     text = c.svipctl("h1", "check", timeout=30).stdout
