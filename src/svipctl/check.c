@@ -15,6 +15,7 @@
 
 #include <svip/settings.h>
 
+#include "check_row.h"
 #include "client.h"
 #include "field.h"
 #include "redis_conf.h"
@@ -76,23 +77,10 @@ check_saved_ruleset(void)
 	return found[0] != '\0' ? found : NULL;
 }
 
-/* Adds a row to the reply. It is degraded if it has a remedy, and otherwise ok. */
-static void
-add_row(json_t *answer, const char *name, const char *detail, const char *remedy)
-{
-	json_t *row = json_pack("{s:s, s:s, s:s}", "name", name, "verdict",
-	    remedy != NULL ? "degraded" : "ok", "detail", detail);
-
-	json_array_append_new(
-	    json_object_get(answer, "checks"), advice_json_put(row, "remedy", remedy));
-	if (remedy != NULL && status_of(field_text(answer, "verdict", "?")) == 0)
-		json_object_set_new(answer, "verdict", json_string("degraded"));
-}
-
 static void
 add_redis_row(void *answer, enum redis_conf_verdict verdict, const char *text, const char *next)
 {
-	add_row(answer, "redis-include", text, next);
+	check_row_add(answer, CHECK_ROW_DEGRADED, "redis-include", text, next);
 }
 
 /* Adds a row for each local redis.conf that is not known to survive a failover. */
@@ -129,8 +117,8 @@ add_file_checks(json_t *answer)
 		return;
 	ruleset = check_saved_ruleset();
 	if (ruleset != NULL)
-		add_row(answer, "saved-ruleset", text_of("%s" SAVED_RULESET_TEXT, ruleset),
-		    SAVED_RULESET_NEXT);
+		check_row_add(answer, CHECK_ROW_DEGRADED, "saved-ruleset",
+		    text_of("%s" SAVED_RULESET_TEXT, ruleset), SAVED_RULESET_NEXT);
 	add_redis_files(answer);
 	check_units(answer);
 }

@@ -8,10 +8,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "check_row.h"
 #include "field.h"
 #include "units.h"
 #include "util/text.h"
-#include "wire/advice_json.h"
 
 /* Names of units, as words for the shell. */
 struct names {
@@ -38,19 +38,6 @@ add_name(struct names *names, const char *name)
 		snprintf(names->text + used, room, "%s", word);
 	else
 		names->cut = true;
-}
-
-/* Adds a row that is ok. With a remedy, it is a note. */
-static void
-add_row(json_t *answer, const char *name, const char *detail, const char *remedy)
-{
-	json_t *row = json_pack("{s:s, s:s}", "name", name, "verdict", "ok");
-
-	if (remedy != NULL)
-		json_object_set_new(row, "note", json_true());
-	advice_json_put(row, "detail", detail);
-	json_array_append_new(
-	    json_object_get(answer, "checks"), advice_json_put(row, "remedy", remedy));
 }
 
 static bool
@@ -119,7 +106,7 @@ note_disabled(json_t *answer, const json_t *svipd)
 	                field_is(svipd, "UnitFileState", "linked");
 
 	if ((disabled && !is_wanted(svipd)) || field_is(svipd, "UnitFileState", "enabled-runtime"))
-		add_row(answer, "unit-disabled",
+		check_row_add(answer, CHECK_ROW_NOTE, "unit-disabled",
 		    UNITS_SVIPD " is not enabled: after a reboot, this host cannot have the VIP",
 		    "«systemctl enable svipd»");
 }
@@ -142,7 +129,7 @@ note_idle_stop_unit(json_t *answer, const json_t *stop)
 		remedy = text_of("«systemctl unmask svipd-stop»; %s", remedy);
 	else if (!field_is(stop, "LoadState", "loaded"))
 		remedy = text_of("install that unit, which comes with svipd; then: %s", remedy);
-	add_row(answer, "stop-order",
+	check_row_add(answer, CHECK_ROW_NOTE, "stop-order",
 	    UNITS_STOP " is not active: at a shutdown, Redis may stop before the handover", remedy);
 }
 
@@ -150,14 +137,14 @@ static void
 note_stop_order(json_t *answer, const struct servers *s)
 {
 	if (s->unordered.text[0] != '\0')
-		add_row(answer, "stop-order",
+		check_row_add(answer, CHECK_ROW_NOTE, "stop-order",
 		    text_of(
 		        "%s: at a shutdown, Redis may stop before the handover, which can lose writes",
 		        s->unordered.text),
 		    advise_drop_in(&s->unordered, "stop-order", "[Unit]\\nBefore=" UNITS_STOP));
 	/* A drop-in cannot remove an order, and the one above would make the shutdown hang. */
 	if (s->reversed.text[0] != '\0')
-		add_row(answer, "stop-order",
+		check_row_add(answer, CHECK_ROW_NOTE, "stop-order",
 		    text_of(
 		        "%s: Redis starts after svipd, so at a shutdown it stops before the handover",
 		        s->reversed.text),
@@ -178,7 +165,7 @@ check_units(json_t *answer)
 
 	find_servers(&s, answer, units);
 	if (has_unit || s.all.text[0] != '\0')
-		add_row(answer, "systemd",
+		check_row_add(answer, CHECK_ROW_NOTE, "systemd",
 		    text_of("examined %s%s%s", has_unit ? UNITS_SVIPD " and " : "",
 		        s.all.text[0] != '\0' ? s.all.text : "no unit of Redis",
 		        s.all.cut ? " and others" : ""),
@@ -192,7 +179,7 @@ check_units(json_t *answer)
 			note_stop_order(answer, &s);
 	}
 	if (s.timed.text[0] != '\0')
-		add_row(answer, "start-timeout",
+		check_row_add(answer, CHECK_ROW_NOTE, "start-timeout",
 		    text_of(
 		        "%s: systemd kills a Redis that has not loaded its data within TimeoutStartSec, so a longer load never ends",
 		        s.timed.text),
