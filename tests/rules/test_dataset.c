@@ -33,12 +33,6 @@ empty_master(void)
 	restart.now.started_empty = true;
 }
 
-static void
-suspect_final_save(uint64_t last_write)
-{
-	restart.final = (struct position){ OLD_LINEAGE, last_write };
-}
-
 TABLE(dataset_judge_restart, start, dataset_judge_restart(&restart, &copy))
 {
 	ROW(1, "the replica is empty", copy.keys = 0, result == DATASET_NO_LOSS);
@@ -58,11 +52,6 @@ TABLE(dataset_judge_restart, start, dataset_judge_restart(&restart, &copy))
 	ROW(4, "it has loaded another one", restart.now.aof = restart.other_aof = true,
 	    result == DATASET_LOST);
 	ROW(4, "it has none", USUAL, result == DATASET_LOST);
-	ROW(5, "a final save may have one more write", suspect_final_save(901),
-	    result == DATASET_UNKNOWN);
-	ROW(5, "the replica has all of its known writes", suspect_final_save(900),
-	    result == DATASET_LOST);
-	ROW(5, "there was no time for a final save", USUAL, result == DATASET_LOST);
-	ROW(6, "the replica was in sync", USUAL, result == DATASET_LOST);
-	ROW(6, "it lagged", copy.at.offset--, result == DATASET_UNKNOWN);
+	ROW(5, "the replica was in sync", USUAL, result == DATASET_LOST);
+	ROW(5, "it lagged", copy.at.offset--, result == DATASET_UNKNOWN);
 }

@@ -89,13 +89,7 @@ TABLE(run_target_checks, start_dead, run_checks(&handover, &known, leader))
 	    (start_live(), handover.opt.kind = HANDOVER_STOPPING, answers[0].less_durable = true,
 	        answers[0].durability = DURABILITY_NOTHING),
 	    result == CHECK_FAILED && has_said("persists nothing"));
-	ROW(5, "the master is loading an ordinary snapshot", load_snapshot(),
-	    result == CHECK_PASSED);
-	ROW(5, "it may be loading a final save",
-	    (load_snapshot(), known.master.ended_silent = true),
-	    result == CHECK_FAILED && has_said("may lack writes"));
-	ROW(5, "it fell silent, but saves nothing",
-	    (load_snapshot(), known.master.ended_silent = true, known.master.persists = false),
+	ROW(5, "the master is loading a snapshot", load_snapshot(),
 	    result == CHECK_PASSED);
 	ROW(6, "Sentinel must be steered", prefer_lagging_replica(),
 	    result == CHECK_WAITS && handover.steered == entries[0].run_id);

@@ -1,52 +1,74 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* A master that is restarted cleanly answers nobody while it writes its last snapshot. */
+/*
+ * A master answers nobody during its final save, and neither does one that hangs. svipd cannot tell
+ * them apart, so it must treat both alike. In all these stories the replicas are 0.7 s behind.
+ */
 #include "scenario.h"
 
-/* The master does not wait for its replicas, which are 0.7 s behind. */
-SWEEP_BY(the_writes_that_only_a_final_save_has_are_kept, 0, 3, 1)
-{
-	static const struct {
-		bool is_redis_6;
-		int down_ms, load_ms;
-	} cases[] = { { true, 10, 0 }, { true, 10, 8000 }, { false, 10, 8000 },
-		{ false, 1500, 8000 } };
+enum { LAG_MS = 700, LAGGING_WRITES = 75 };
 
-	start();
-	world->redis[A].forgets_offset = cases[at].is_redis_6;
-	world->redis[A].shutdown_timeout_s = 0;
-	world->redis[A].final_save_ms = 2500;
-	world->redis[B].lag_ms = world->redis[C].lag_ms = 700;
+static void
+start_with_lagging_replicas(enum workload workload, bool is_redis_6)
+{
+	start(.workload = workload);
+	world->redis[A].forgets_offset = is_redis_6;
+	world->redis[B].lag_ms = world->redis[C].lag_ms = LAG_MS;
 	run(2000);
-	stop_redis(A);
-	expect(3000, "redis.A exits");
-	run(cases[at].down_ms);
-	start_redis(A, SNAPSHOT, cases[at].load_ms);
-	run(cases[at].load_ms + 2000);
-	BETWEEN(lost_writes(), 0, 0);
-	CHECK(healthy() && holder() == A);
 }
 
-/* The master answers until it crashes, or has no save points, or returns with too few keys. */
-SWEEP_BY(without_a_final_save_a_lagging_replica_beats_a_snapshot_of_unknown_age, 0, 2, 1)
+static void
+hang_and_crash(int hang_ms)
+{
+	freeze_redis(A, true);
+	run(hang_ms);
+	crash_redis(A);
+	run(100);
+}
+
+/* Updates leave the number of keys as it was, so the old snapshot looks like a final save. */
+SWEEP_BY(a_lagging_replica_replaces_a_snapshot_of_unknown_age, 0, 3, 1)
 {
 	static const struct {
 		int hang_ms;
 		enum disk disk;
 		enum workload workload;
 	} cases[] = { { 0, SNAPSHOT, UPDATES }, { 2500, EMPTY, UPDATES },
-		{ 2500, SNAPSHOT, INSERTS } };
+		{ 2500, SNAPSHOT, INSERTS }, { 2500, SNAPSHOT, UPDATES } };
 
-	start(.workload = cases[at].workload);
+	start_with_lagging_replicas(cases[at].workload, true);
 	persist(A, cases[at].disk);
-	world->redis[A].forgets_offset = true;
-	world->redis[B].lag_ms = world->redis[C].lag_ms = 700;
-	run(2000);
-	freeze_redis(A, true);
-	run(cases[at].hang_ms);
-	crash_redis(A);
-	run(100);
+	hang_and_crash(cases[at].hang_ms);
 	start_redis(A, SNAPSHOT, 0);
 	run(3000);
-	BETWEEN(lost_writes(), 1, 75);
+	BETWEEN(lost_writes(), 1, LAGGING_WRITES);
 	CHECK(healthy() && holder() != A);
+}
+
+SWEEP_BY(clients_do_not_wait_for_the_old_snapshot_of_a_master_that_hung, 0, 1, 1)
+{
+	start_with_lagging_replicas(UPDATES, at == 1);
+	hang_and_crash(2000);
+	start_redis(A, SNAPSHOT, 20000);
+	run(6000);
+	BETWEEN(lost_writes(), 1, LAGGING_WRITES);
+	CHECK(healthy() && holder() != A);
+}
+
+/* Redis 7.0 waits for its replicas by default, and loses nothing. Redis 6.2 does not wait. */
+SWEEP_BY(a_final_save_loses_no_more_than_the_replicas_lack, 0, 3, 1)
+{
+	bool is_redis_6 = at % 2 == 1;
+	int load_ms = at < 2 ? 0 : 8000;
+
+	start_with_lagging_replicas(INSERTS, is_redis_6);
+	if (is_redis_6)
+		world->redis[A].shutdown_timeout_s = 0;
+	world->redis[A].final_save_ms = 2500;
+	stop_redis(A);
+	expect(5000, "redis.A exits");
+	run(10);
+	start_redis(A, SNAPSHOT, load_ms);
+	run(load_ms + 3000);
+	BETWEEN(lost_writes(), 0, is_redis_6 ? LAGGING_WRITES : 0);
+	CHECK(healthy());
 }
