@@ -47,15 +47,30 @@ on_redis(void *ctx, uint64_t key, const struct redisReply *reply, svip_ms asked)
 }
 
 static void
+on_local_commandstats(void *ctx, uint64_t modules, const struct redisReply *reply, svip_ms asked)
+{
+	const struct reader *r = ((struct probe *)ctx)->ctx;
+
+	if (reply != NULL)
+		ipc_server_snapshot()->setup[r->instance].modules =
+		    config_reply_modules_at_start((int)modules, reply);
+}
+
+static void
 on_local_info(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
 	const struct reader *r = ((struct probe *)ctx)->ctx;
 	struct setup *s = &ipc_server_snapshot()->setup[r->instance];
+	int modules = config_reply_modules(reply);
 
 	if (reply == NULL)
 		return;
+	s->answered = true;
 	s->accepts_duplicates = config_reply_accepts_duplicates(reply);
 	(void)config_reply_file(reply, s->config_file, sizeof(s->config_file));
+	if (modules > 0)
+		(void)rconn_ask(r->probe.conn, RCONN_WORDS("INFO", "commandstats"),
+		    on_local_commandstats, (uint64_t)modules);
 }
 
 static void
@@ -86,7 +101,7 @@ ask(struct probe *p)
 		    RCONN_WORDS("CONFIG", "GET", setup_name((enum setup_key)key)), on_redis,
 		    (uint64_t)key);
 	if (!r->sentinel && r->server == context_get()->set->self && p->conn != NULL)
-		(void)rconn_ask(p->conn, RCONN_WORDS("INFO", "server"), on_local_info, 0);
+		(void)rconn_ask(p->conn, RCONN_WORDS("INFO"), on_local_info, 0);
 }
 
 /* Gives up on a host that does not answer, so that it delays the check only once. */
@@ -161,6 +176,8 @@ setup_check_start(void)
 
 		memset(s->value, SETTING_UNKNOWN, sizeof(s->value));
 		s->config_file[0] = '\0';
+		s->answered = false;
+		s->modules = 0;
 		s->id = d->slot[i].conf->id;
 		n_results = i + 1;
 	}

@@ -80,7 +80,8 @@ check_saved_ruleset(void)
 static void
 add_redis_row(void *answer, enum redis_conf_verdict verdict, const char *text, const char *next)
 {
-	check_row_add(answer, CHECK_ROW_DEGRADED, "redis-include", text, next);
+	check_row_add(answer, CHECK_ROW_DEGRADED,
+	    verdict == REDIS_CONF_MODULES ? "redis-module" : "redis-include", text, next);
 }
 
 /* Adds a row for each local redis.conf that is not known to survive a failover. */
@@ -88,7 +89,7 @@ static void
 add_redis_files(json_t *answer)
 {
 	static struct redis_conf_server servers[SVIP_INSTANCES_MAX];
-	const json_t *file;
+	const json_t *modules = json_object_get(answer, "redis_modules"), *file;
 	size_t i;
 	int n = 0;
 
@@ -96,9 +97,11 @@ add_redis_files(json_t *answer)
 		const json_t *files = json_object_get(answer, old ? "redis6_files" : "redis_files");
 
 		json_array_foreach(files, i, file) {
-			if (json_is_string(file) && n < SVIP_INSTANCES_MAX)
-				servers[n++] =
-				    (struct redis_conf_server){ json_string_value(file), old };
+			const char *path = json_string_value(file);
+
+			if (path != NULL && n < SVIP_INSTANCES_MAX)
+				servers[n++] = (struct redis_conf_server){ path, old,
+					(int)json_integer_value(json_object_get(modules, path)) };
 		}
 	}
 	redis_conf_check(servers, n, add_redis_row, answer);

@@ -364,8 +364,7 @@ note_local_redis(struct found *f, const char *name, const redisReply *redis)
 
 	if (!is_down(redis) && look_up(f, generate_field(redis, "ip"), &a) == 0 &&
 	    generate_is_local(&a))
-		generate_includes_add(
-		    &f->includes, &f->sentinel, name, generate_field(redis, "runid"));
+		generate_includes_add(&f->includes, &f->sentinel, name, redis);
 }
 
 static bool

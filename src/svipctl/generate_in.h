@@ -184,9 +184,9 @@ struct generate_includes {
 	char run_id[SVIP_INSTANCES_MAX][SVIP_NAME_MAX];
 };
 
-/* Adds the local Redis with this run id, which Sentinel lists under this master. */
+/* Adds a local Redis. `redis` is its element of the reply to SENTINEL MASTERS or REPLICAS. */
 void generate_includes_add(struct generate_includes *, struct generate_conn *sentinel,
-    const char *name, const char *run_id);
+    const char *name, const redisReply *redis);
 /* Warns of their files that would not survive a failover. */
 void generate_includes_check(const struct generate_includes *);
 

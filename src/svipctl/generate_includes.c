@@ -5,6 +5,7 @@
  */
 #include "generate_in.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "util/text.h"
@@ -28,10 +29,35 @@ find_info(const redisReply *cache, const char *run_id)
 	return NULL;
 }
 
+/*
+ * Sentinel's copy of INFO lacks the calls of MODULE LOAD, so this asks the Redis for them. If that
+ * needs a password or TLS, all modules count.
+ */
+static int
+count_modules(const redisReply *info, const redisReply *redis, bool with_tls)
+{
+	static const struct generate_tls plain;
+	uint16_t port = (uint16_t)atoi(generate_field(redis, "port"));
+	int modules = config_reply_modules(info);
+	struct generate_conn c;
+	struct svip_host host;
+	redisReply *stats;
+
+	if (modules == 0 || with_tls || !svip_host_parse(generate_field(redis, "ip"), port, &host))
+		return modules;
+	generate_open(&c, &plain, &host);
+	stats = generate_command(&c, "INFO commandstats");
+	modules = config_reply_modules_at_start(modules, stats);
+	freeReplyObject(stats);
+	generate_close(&c);
+	return modules;
+}
+
 void
 generate_includes_add(struct generate_includes *all, struct generate_conn *sentinel,
-    const char *name, const char *run_id)
+    const char *name, const redisReply *redis)
 {
+	const char *run_id = generate_field(redis, "runid");
 	redisReply *cache;
 	const redisReply *info;
 
@@ -46,6 +72,7 @@ generate_includes_add(struct generate_includes *all, struct generate_conn *senti
 	    config_reply_file(info, all->path[all->n], SET_PATH_MAX)) {
 		text_fit(all->run_id[all->n], sizeof(all->run_id[0]), run_id);
 		all->server[all->n].path = all->path[all->n];
+		all->server[all->n].modules = count_modules(info, redis, sentinel->openssl != 0);
 		all->server[all->n++].accepts_duplicates = config_reply_accepts_duplicates(info);
 	}
 	freeReplyObject(cache);

@@ -44,6 +44,7 @@ struct scan {
 	int depth, files;
 	bool has_role;  /* the main file has had a `replicaof` line */
 	int duplicates; /* lines that CONFIG REWRITE would duplicate */
+	int modules;    /* `loadmodule` lines */
 	/* Clauses about the first finding of each kind, or "". */
 	char duplicate[TEXT_MAX], role[TEXT_MAX], shared[TEXT_MAX], unread[TEXT_MAX];
 };
@@ -189,13 +190,15 @@ static void
 scan_line(struct scan *s, const char *path, int number, const char *line)
 {
 	char directive[PATH_MAX], argument[PATH_MAX];
-	bool user;
+	bool user, module;
 
 	read_word(&line, directive);
 	read_word(&line, argument);
 	if (argument[0] == '\0')
 		return;
 	user = strcasecmp(directive, "user") == 0;
+	module = strcasecmp(directive, "loadmodule") == 0;
+	s->modules += module;
 	if (strcasecmp(directive, "include") == 0) {
 		scan_include(s, argument);
 	} else if (strcasecmp(directive, "dir") == 0) {
@@ -203,7 +206,7 @@ scan_line(struct scan *s, const char *path, int number, const char *line)
 	} else if (strcasecmp(directive, "replicaof") == 0 ||
 	           strcasecmp(directive, "slaveof") == 0) {
 		note_role(s, path, number, argument);
-	} else if (s->depth > 0 && (user || strcasecmp(directive, "loadmodule") == 0)) {
+	} else if (s->depth > 0 && (user || module)) {
 		if (s->duplicates++ == 0)
 			text_fit(s->duplicate, sizeof(s->duplicate),
 			    text_of("%s, whose line %d %s", markup_escape(path), number,
@@ -327,6 +330,7 @@ static void
 report_finding(struct check *c, enum redis_conf_verdict verdict, const char *text)
 {
 	static const char *const remedies[REDIS_CONF_VERDICTS] = {
+		[REDIS_CONF_MODULES] = REDIS_CONF_MOVE_MODULES,
 		[REDIS_CONF_DUPLICATES] = "keep all user and loadmodule lines in the main file",
 		[REDIS_CONF_ROLE] = "keep replicaof in the main file",
 		[REDIS_CONF_SHARED] = "give each Redis a main file that no other one reads",
@@ -334,9 +338,7 @@ report_finding(struct check *c, enum redis_conf_verdict verdict, const char *tex
 	const char *next = NULL;
 
 	if (remedies[verdict] != NULL)
-		next = text_of(
-		    "on every host, %s: follow \"Redis refuses to start after a failover\" in RUNBOOK.md",
-		    remedies[verdict]);
+		next = text_of(REDIS_CONF_NEXT, remedies[verdict]);
 	if (c->reports[verdict]++ < REPORTS_MAX)
 		c->report(c->ctx, verdict, text, next);
 }
@@ -349,6 +351,21 @@ report_shared(struct check *c, const struct scan *s, const char *path)
 		    text_of(
 		        "%s includes %s, the main file of another Redis. A failover or handover adds replicaof and user lines to that. A Redis that includes them copies the wrong master, or refuses to start",
 		        markup_escape(path), s->shared));
+}
+
+/*
+ * Redis overwrites its command line in the process list, so only the numbers can be compared. An
+ * included file that could not be read may load the rest, but that does the same harm.
+ */
+static void
+report_modules(struct check *c, const struct scan *s, const struct redis_conf_server *server)
+{
+	if (server->modules > s->modules && !server->accepts_duplicates)
+		report_finding(c, REDIS_CONF_MODULES,
+		    text_of(
+		        "Redis has modules that %s does not load (%d of %d). A failover or handover adds them to that file. Unless they come from MODULE LOAD, Redis then loads them twice and refuses to start. The usual cause is --loadmodule, as in the official image of Redis 8",
+		        markup_escape(server->path), server->modules - s->modules,
+		        server->modules));
 }
 
 static void
@@ -368,6 +385,7 @@ check_server(struct check *c, const struct redis_conf_server *servers, int i)
 		        "%s is the main file of several Redis servers. A failover or handover of one adds its replicaof line, and the others copy the wrong master after their next start",
 		        markup_escape(path)));
 	report_shared(c, &s, path);
+	report_modules(c, &s, &servers[i]);
 	if (s.role[0] != '\0')
 		report_finding(c, REDIS_CONF_ROLE,
 		    text_of(

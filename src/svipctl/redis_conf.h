@@ -6,6 +6,7 @@
  * included files as they are (rewriteConfig() in Redis' config.c):
  * - It writes every ACL user and every module. If an included file has one too, Redis 7.0 or later
  *   finds it twice at its next start, and exits. So does Valkey.
+ *   The same happens to a module that the command line loads.
  * - It records a promotion only by removing `replicaof`. An included one stays in force.
  * - It adds `replicaof` and `user default`, which then apply to any server that reads this file.
  */
@@ -18,6 +19,7 @@
 enum redis_conf_verdict {
 	REDIS_CONF_UNREADABLE, /* the file itself, as when Redis runs in a container */
 	REDIS_CONF_INCOMPLETE, /* an included file cannot be found or read */
+	REDIS_CONF_MODULES,    /* the server has started with modules that no file loads */
 	REDIS_CONF_DUPLICATES, /* an included file has a `user` or `loadmodule` line */
 	REDIS_CONF_ROLE,       /* an included file has a `replicaof` line */
 	REDIS_CONF_SHARED,     /* one server reads the file that another rewrites */
@@ -27,7 +29,12 @@ enum redis_conf_verdict {
 struct redis_conf_server {
 	const char *path;        /* of its main file; absolute */
 	bool accepts_duplicates; /* it is a Redis before 7.0 */
+	int modules;             /* see config_reply_modules_at_start(); 0 if unknown */
 };
+
+#define REDIS_CONF_NEXT                                                                            \
+	"on every host, %s: follow \"Redis refuses to start after a failover\" in RUNBOOK.md"
+#define REDIS_CONF_MOVE_MODULES "move each --loadmodule from Redis' command line into the main file"
 
 /* `text` is a sentence for the operator. `next` is the remedy, or NULL if a file was not read. */
 typedef void redis_conf_report(

@@ -80,3 +80,57 @@ config_reply_accepts_duplicates(const struct redisReply *r)
 	}
 	return false;
 }
+
+int
+config_reply_modules(const struct redisReply *r)
+{
+	struct span info, line;
+	int n = 0;
+
+	if (!reply_span(r, &info))
+		return 0;
+	/* Redis 8 has vector sets built in, and Valkey 9.1 Lua. A rewrite leaves them out. */
+	while (reply_next(&info, '\n', &line))
+		n += reply_begins(line, "module:name=") &&
+		     !reply_begins(line, "module:name=vectorset,") &&
+		     !reply_begins(line, "module:name=lua,");
+	return n;
+}
+
+/* Returns the calls that have succeeded, from text such as "calls=2,usec=9,failed_calls=1". */
+static int64_t
+count_successes(struct span fields)
+{
+	struct span value, name;
+	int64_t successes = 0;
+	uint64_t n;
+
+	while (reply_next(&fields, ',', &value)) {
+		if (!reply_next(&value, '=', &name) || !reply_number(value, INT32_MAX, &n))
+			continue;
+		if (reply_is(name, "calls"))
+			successes += (int64_t)n;
+		else if (reply_is(name, "failed_calls"))
+			successes -= (int64_t)n;
+	}
+	return successes;
+}
+
+int
+config_reply_modules_at_start(int modules, const struct redisReply *commandstats)
+{
+	struct span info, rest, line, name;
+	int64_t added = 0;
+
+	if (!reply_span(commandstats, &info))
+		return modules;
+	while (reply_next(&info, '\n', &rest)) {
+		if (!reply_next(&rest, '\r', &line) || !reply_next(&line, ':', &name))
+			continue;
+		if (reply_begins(name, "cmdstat_module|load")) /* also LOADEX */
+			added += count_successes(line);
+		else if (reply_is(name, "cmdstat_module|unload"))
+			added -= count_successes(line);
+	}
+	return added <= 0 ? modules : added < modules ? modules - (int)added : 0;
+}

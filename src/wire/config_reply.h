@@ -39,4 +39,16 @@ bool config_reply_file(const struct redisReply *, char *out, size_t size);
  */
 bool config_reply_accepts_duplicates(const struct redisReply *);
 
+/*
+ * Counts the modules in a reply to INFO, without those that are built into the server. Returns 0
+ * for an error.
+ */
+int config_reply_modules(const struct redisReply *);
+
+/*
+ * Returns how many of these modules the server has had since its start: it subtracts those that
+ * MODULE LOAD has added according to a reply to INFO commandstats. An error subtracts none.
+ */
+int config_reply_modules_at_start(int modules, const struct redisReply *commandstats);
+
 #endif

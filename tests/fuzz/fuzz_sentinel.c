@@ -81,6 +81,7 @@ check_setting(const struct redisReply *r)
 
 	MUST(length >= SETTING_UNKNOWN && number >= SETTING_UNKNOWN);
 	MUST(config_reply_text(r, NULL, 0) == length);
+	MUST(config_reply_modules_at_start(config_reply_modules(r), r) >= 0);
 	if (length == SETTING_UNKNOWN) {
 		MUST(number == SETTING_UNKNOWN);
 		return;

@@ -238,6 +238,36 @@ writes_can_be_paused_from_redis_6_2_on(void **state)
 	}
 }
 
+static void
+modules_that_are_built_in_are_not_counted(void **state)
+{
+	assert_int_equal(config_reply_modules(text(REDIS_REPLY_STRING,
+	                     "# Modules\r\nmodule:name=vectorset,ver=1\r\nmodule:name=lua,ver=1\r\n"
+	                     "module:name=luadb,ver=1\r\nmodule:name=search,ver=2\r\n")),
+	    2);
+	assert_int_equal(config_reply_modules(NULL), 0);
+}
+
+static void
+modules_from_module_load_were_not_there_at_the_start(void **state)
+{
+	static const struct {
+		const char *stats;
+		int at_start;
+	} cases[] = { { "\r\n\ncmdstat_module|list:calls=1,failed_calls=0\r\n", 3 },
+		{ "cmdstat_module|load:calls=3,usec_per_call=1.50,usec=4,,failed_calls=2\r\n", 2 },
+		{ "cmdstat_module|load:calls=1\r\ncmdstat_module|loadex:calls=1\r\n", 1 },
+		{ "cmdstat_module|load:calls=2\r\ncmdstat_module|unload:calls=1\r\n", 2 },
+		{ "cmdstat_module|unload:calls=1\r\n", 3 },
+		{ "cmdstat_module|load:calls=2147483647\r\n", 0 } };
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+		assert_int_equal(
+		    config_reply_modules_at_start(3, text(REDIS_REPLY_STRING, cases[i].stats)),
+		    cases[i].at_start);
+	assert_int_equal(config_reply_modules_at_start(3, text(REDIS_REPLY_ERROR, "NOAUTH")), 3);
+}
+
 int
 main(void)
 {
@@ -253,6 +283,8 @@ main(void)
 		cmocka_unit_test(words_are_joined_within_the_buffer),
 		cmocka_unit_test(only_one_error_means_an_unknown_command),
 		cmocka_unit_test(writes_can_be_paused_from_redis_6_2_on),
+		cmocka_unit_test(modules_that_are_built_in_are_not_counted),
+		cmocka_unit_test(modules_from_module_load_were_not_there_at_the_start),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

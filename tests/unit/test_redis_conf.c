@@ -48,7 +48,7 @@ expect_of_servers(
     const char *first, const char *second, bool before_7, int expected, const char *part)
 {
 	char *wanted = temp_text(part), *one = temp_text(first), *two = temp_text(second ?: "");
-	const struct redis_conf_server servers[] = { { one, before_7 }, { two, before_7 } };
+	const struct redis_conf_server servers[] = { { one, before_7, 0 }, { two, before_7, 0 } };
 	struct findings all = { .verdict = FINE };
 
 	redis_conf_check(servers, second != NULL ? 2 : 1, collect_finding, &all);
@@ -203,6 +203,38 @@ a_loop_of_includes_ends(void **state)
 	expect_verdict("include /DIR/loop.conf\n", REDIS_CONF_INCOMPLETE, "form a loop");
 }
 
+/* Returns the verdict on a server that has started with two modules. NULL stands for no file. */
+static int
+judge_two_modules(const char *redis_conf, bool before_7)
+{
+	char *path = temp_text(redis_conf != NULL ? "/DIR/redis.conf" : "/DIR/missing.conf");
+	struct findings all = { .verdict = FINE };
+
+	write_file("redis.conf", redis_conf ?: "");
+	redis_conf_check(
+	    &(struct redis_conf_server){ path, before_7, 2 }, 1, collect_finding, &all);
+	assert_int_equal(
+	    strstr(all.text, "Redis has modules") != NULL, all.verdict == REDIS_CONF_MODULES);
+	free(path);
+	return all.verdict;
+}
+
+static void
+modules_that_no_file_loads_are_reported_only_if_the_main_file_was_read(void **state)
+{
+	assert_int_equal(judge_two_modules("port 6379\n", false), REDIS_CONF_MODULES);
+	assert_int_equal(
+	    judge_two_modules("loadmodule a.so\n#loadmodule b.so\n", false), REDIS_CONF_MODULES);
+	assert_int_equal(judge_two_modules("loadmodule a.so\nLoadModule b.so x\n", false), FINE);
+	assert_int_equal(judge_two_modules("port 6379\n", true), FINE);
+	assert_int_equal(judge_two_modules(NULL, false), REDIS_CONF_UNREADABLE);
+	assert_int_equal(
+	    judge_two_modules("include /DIR/missing.conf\n", false), REDIS_CONF_MODULES);
+	write_file("modules.conf", "loadmodule a.so\nloadmodule b.so\n");
+	assert_int_equal(
+	    judge_two_modules("include /DIR/modules.conf\n", false), REDIS_CONF_DUPLICATES);
+}
+
 int
 main(void)
 {
@@ -217,6 +249,8 @@ main(void)
 		cmocka_unit_test(without_a_dir_line_the_usual_directories_are_tried),
 		cmocka_unit_test(what_cannot_be_read_is_not_called_fine),
 		cmocka_unit_test(a_loop_of_includes_ends),
+		cmocka_unit_test(
+		    modules_that_no_file_loads_are_reported_only_if_the_main_file_was_read),
 	};
 
 	return cmocka_run_group_tests(tests, temp_make, temp_remove);
