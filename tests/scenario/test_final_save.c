@@ -8,9 +8,8 @@
 enum { LAG_MS = 700, LAGGING_WRITES = 75 };
 
 static void
-start_with_lagging_replicas(enum workload workload, bool is_redis_6)
+let_replicas_lag(bool is_redis_6)
 {
-	start(.workload = workload);
 	world->redis[A].forgets_offset = is_redis_6;
 	world->redis[B].lag_ms = world->redis[C].lag_ms = LAG_MS;
 	run(2000);
@@ -35,7 +34,8 @@ SWEEP_BY(a_lagging_replica_replaces_a_snapshot_of_unknown_age, 0, 3, 1)
 	} cases[] = { { 0, SNAPSHOT, UPDATES }, { 2500, EMPTY, UPDATES },
 		{ 2500, SNAPSHOT, INSERTS }, { 2500, SNAPSHOT, UPDATES } };
 
-	start_with_lagging_replicas(cases[at].workload, true);
+	start(.workload = cases[at].workload);
+	let_replicas_lag(true);
 	persist(A, cases[at].disk);
 	hang_and_crash(cases[at].hang_ms);
 	start_redis(A, SNAPSHOT, 0);
@@ -44,12 +44,14 @@ SWEEP_BY(a_lagging_replica_replaces_a_snapshot_of_unknown_age, 0, 3, 1)
 	CHECK(healthy() && holder() != A);
 }
 
+/* Sentinel is about to fail over, so the master gets no time to restart. */
 SWEEP_BY(clients_do_not_wait_for_the_old_snapshot_of_a_master_that_hung, 0, 1, 1)
 {
-	start_with_lagging_replicas(UPDATES, at == 1);
+	start(.workload = UPDATES, .down_after_ms = 5000);
+	let_replicas_lag(at == 1);
 	hang_and_crash(2000);
 	start_redis(A, SNAPSHOT, 20000);
-	run(6000);
+	run(3000);
 	BETWEEN(lost_writes(), 1, LAGGING_WRITES);
 	CHECK(healthy() && holder() != A);
 }
@@ -60,7 +62,8 @@ SWEEP_BY(a_final_save_loses_no_more_than_the_replicas_lack, 0, 3, 1)
 	bool is_redis_6 = at % 2 == 1;
 	int load_ms = at < 2 ? 0 : 8000;
 
-	start_with_lagging_replicas(INSERTS, is_redis_6);
+	start();
+	let_replicas_lag(is_redis_6);
 	if (is_redis_6)
 		world->redis[A].shutdown_timeout_s = 0;
 	world->redis[A].final_save_ms = 2500;
