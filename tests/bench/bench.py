@@ -51,6 +51,7 @@ OURS = ("svipd", "fast")
 SWEEP, SWEPT = ("kill", "power"), ("svipd", "haproxy")  # the scenes and the ways that are tried with shorter timeouts
 LOAD, LOADED = ("planned", "kill"), ("svipd", "keepalived", "tuned")  # the scenes and the ways that are tried under load
 TWINS = ("svipd", "alone")
+BIG_CLUSTERS = 2  # at most so many with a gigabyte in each Redis run at a time, so that each memory test has a core
 LIMIT = 200  # seconds for one scene or twin
 
 
@@ -67,7 +68,8 @@ def arguments():
     p.add_argument("--runs", type=int, default=3, metavar="N",
                    help="of each scene with svipd or a shorter timeout, and of each everyday event (3)")
     p.add_argument("--other-runs", type=int, default=1, metavar="N", help="of each scene with the other ways (1)")
-    p.add_argument("--crashes", type=int, default=50, metavar="N", help="runs of svipd's crash scene, for its percentiles (50)")
+    p.add_argument("--crashes", type=int, default=50, metavar="N",
+                   help="runs of svipd's scene kill, for its percentiles (50)")
     p.add_argument("--moves", type=int, default=100, metavar="N", help="planned ones at random moments, for the slowest (100)")
     p.add_argument("--situations", type=int, default=60, metavar="N", help="random ones for the twins, with seeds from 1 (60)")
     p.add_argument("--sequences", type=int, default=30, metavar="N", help="random sequences of faults, with seeds from 1 (30)")
@@ -176,6 +178,20 @@ def shared_jobs(args):
     return [job for _, job in sorted(placed, key=lambda pair: pair[0])]
 
 
+def is_big(job: Job) -> bool:
+    return any(word in scenes.BIG for word in job.name.split())
+
+
+def plan_pools(args: argparse.Namespace) -> list[tuple[list[Job], int]]:
+    """Returns the jobs of each pool, and how many of them run at a time."""
+    events, shared = everyday_jobs(args), shared_jobs(args)
+    pools = [(move_jobs(args), moves.CLUSTERS),
+             ([job for job in shared + events if is_big(job)], BIG_CLUSTERS),
+             ([job for job in events if not is_big(job)], everyday.CLUSTERS),
+             ([job for job in shared if not is_big(job)], args.jobs)]
+    return [(pool, min(args.jobs, most)) for pool, most in pools]
+
+
 # ---- one job, in its own process ----
 
 def work(args, write):
@@ -225,12 +241,11 @@ def measure(args, results):
         sys.exit("bench: this makes network namespaces: run it as root")
     args.out.mkdir(parents=True, exist_ok=True)
     runner = jobs.Runner(results, 60 * args.minutes, lambda record: print(time.strftime("%T"), progress.line(record), flush=True))
-    events = everyday_jobs(args)  # a page that cannot be read must end the run before it has taken an hour
+    pools = plan_pools(args)  # a page that cannot be read must end the run before it has taken an hour
     for job in lone_jobs(args):
         runner.do(job)
-    runner.pool(move_jobs(args), min(args.jobs, moves.CLUSTERS))
-    runner.pool(events, min(args.jobs, everyday.CLUSTERS))
-    runner.pool(shared_jobs(args), args.jobs)
+    for pool, width in pools:
+        runner.pool(pool, width)
     return runner.errors
 
 

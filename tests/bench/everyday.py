@@ -70,6 +70,7 @@ class Event(NamedTuple):
     hosts: type[Hosts] = Hosts
     prepare: Callable[[Any], None] | None = None
     redis: str = ""  # further lines of redis.conf
+    data: Callable[[Any], None] | None = lambda c: scenes.add_slow_data(c, RATE)
 
 
 EVENTS = {
@@ -80,10 +81,13 @@ EVENTS = {
                         break_replication),
     "redis-restart": Event("You restart Redis, which saves for 3 s and loads for 3 s",
                            type_on_master("systemctl restart redis-server"), Booted),
-    "crash": Event("Redis crashes, and stays down", scenes.kill),
-    "crash-restart": Event("Redis without `appendonly` crashes, and is back at once",
-                           type_on_master("systemctl kill -s KILL redis-server"), Booted, redis="appendonly no\n"),
-    "crash-unheard": Event("Redis crashes while heartbeats are blocked", scenes.kill, prepare=block_heartbeats),
+    "kill": Event("Redis is killed, and stays down", scenes.kill),
+    "kill-restart-small": Event("A small Redis with `appendonly` is killed, and is back at once", scenes.restart,
+                                redis="appendonly yes\n", data=None),
+    "kill-restart": Event("Redis without `appendonly` is killed, and is back at once",
+                          type_on_master("systemctl kill -s KILL redis-server"), Booted, redis="appendonly no\n"),
+    "kill-unheard": Event("Redis is killed while heartbeats are blocked", scenes.kill, prepare=block_heartbeats),
+    "segfault": Event("Redis crashes with 1 GB", scenes.segfault, data=scenes.fill_memory),
     "hang": Event("Redis hangs", lambda c: c.signal("h1", signal.SIGSTOP, "redis-6379")),
     "power": Event("The host loses power", scenes.power),
     "cut": Event("Its network fails for 1 s", cut_briefly),
@@ -126,7 +130,8 @@ def play_event(name: str, kind: str, setting: str, folder: Path) -> dict[str, An
     with event.hosts(kind, setting, event.redis) as c, logs.kept(c, folder) as note:
         try:
             c.start()
-            scenes.add_slow_data(c, RATE)
+            if event.data:
+                event.data(c)
             assert moves.wait_ready(c) == "h1", "the master has moved before the event"
             time.sleep(random.uniform(0, scenes.INFO_PERIOD))  # so that each run meets Sentinel's timers elsewhere
             writer = c.writer(rate=RATE, timeout=scenes.TIMEOUT, tally=True, realtime=1)

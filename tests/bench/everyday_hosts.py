@@ -4,30 +4,50 @@ nothing."""
 
 import errno
 import subprocess
+from typing import NamedTuple
 
 import scenes
 from cluster import SENTINEL_PORT, Cluster
 from servers import Server
 from ways import Svipd
 
-# kind of hosts -> (lines of redis.conf, down-after-milliseconds)
-KINDS = {"table": ("appendonly yes\n", 30000), "typical": ("repl-diskless-sync no\n", 5000)}
 DISK_MB = 16
 
 
+class Kind(NamedTuple):
+    title: str
+    redis: str  # lines of redis.conf
+    down_after: int = 30000
+    failover_timeout: int = 180000
+    svipd: dict[str, str] = {}
+
+
+# Those settings of doc/OPERATE.md that are not the defaults, and that matter to one cluster with few writes.
+RECOMMENDED = Kind(
+    "hosts with the recommended settings",
+    "appendonly yes\nmin-replicas-to-write 1\nreplica-ignore-disk-write-errors yes\n" + scenes.NO_MEMCHECK,
+    failover_timeout=10000, svipd={"fence": '"nftables"', "max-data-loss": '"10s"'})
+KINDS = {"table": Kind("the table's hosts", "appendonly yes\n"),
+         "typical": Kind("hosts with only snapshots", "repl-diskless-sync no\n", down_after=5000),
+         "recommended": RECOMMENDED}
+
+
 class Hosts(Svipd):
-    """`setting` is a line of svipd.conf, Sentinel's timeout, or empty. `redis` has further lines of redis.conf."""
+    """`setting` is a line of svipd.conf or redis.conf, Sentinel's timeout, or empty. `redis` has further lines of
+    redis.conf."""
 
     def __init__(self, kind: str, setting: str, redis: str) -> None:
-        lines, down_after = KINDS[kind]
-        self.redis_conf, self.svipd_conf = lines + redis, {}
+        hosts = KINDS[kind]
+        self.redis_conf, self.svipd_conf, down_after = hosts.redis + redis, dict(hosts.svipd), hosts.down_after
         if setting.startswith("down-after-milliseconds "):
             down_after = int(setting.split()[1])
-        elif setting:
+        elif " = " in setting:
             key, value = setting.split(" = ")
             self.svipd_conf[key] = f'"{value}"'
+        elif setting:
+            self.redis_conf += setting + "\n"
         super().__init__(redis=self.redis_conf, keys=self.svipd_conf, hurry=False)
-        self.down_after = down_after
+        self.down_after, self.failover_timeout = down_after, hosts.failover_timeout
 
     def collect_logs(self) -> None:
         """Brings the logs in the hosts' directories up to date."""
@@ -49,7 +69,8 @@ class Booted(Hosts):
         self.wait_sentinels()
         for name in self.nodes:
             with self.redis(name, SENTINEL_PORT) as sentinel:
-                sentinel.call("SENTINEL", "SET", self.instances[0].name, "down-after-milliseconds", self.down_after)
+                sentinel.call("SENTINEL", "SET", self.instances[0].name, "down-after-milliseconds", self.down_after,
+                              "failover-timeout", self.failover_timeout)
 
     def boot(self, name: str, programs: bool = False) -> None:
         """systemd starts the programs."""

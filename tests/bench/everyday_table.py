@@ -13,7 +13,8 @@ from everyday import EVENTS
 PAGE = REPO / "doc/FAILOVER.md"
 ROUNDING = 1 / 6  # the share by which a figure may be off, as in tests/scenario/test_everyday.c
 NOISE = 0.2       # seconds by which it may be off besides
-ENDLESS = "as long as that lasts"
+ENDLESS = "0 s for the first 60 s; then until a replica takes over or svipd is back"
+RECOMMENDED_LIST = "\n**With all [recommended settings]"  # the beginning of the second list
 LOSSES = {"nothing": (0, 0), "the lag": (0, 0.1), "about 1 s": (0.5, 1.5)}  # in seconds of writes
 
 Record = dict[str, Any]
@@ -43,9 +44,21 @@ def find_event(title: str) -> str:
     return names[0]
 
 
+def apply_list(text: str, hosts: str, entries: list[Entry]) -> list[Entry]:
+    """Returns the entries for other hosts. Those that the list in `text` names have its wait, and promise no action,
+    because svipd and Sentinel may then act at about the same time."""
+    waits = {}  # by event or by setting
+    for line in re.findall(r"(?m)^- .*", text):
+        names, wait = match_text(r"- (.+?): (\d.*? s)\b", line).groups()
+        for title, setting in re.findall(r"\*(.+?)\*|`(.+?)`", names):
+            waits[setting or find_event(title)] = wait
+    return [entry._replace(hosts=hosts, wait=waits[name], action="") if (name := entry.setting or entry.event) in waits
+            else entry._replace(hosts=hosts) for entry in entries]
+
+
 def read_entries(page: str) -> list[Entry]:
-    """Typical hosts have the entries of the table, except for those in the list below it. These have their own wait,
-    and promise no action, because svipd and Sentinel then act at about the same time."""
+    """Each other kind of hosts has a list below the table. The last column is not played with the recommended
+    settings, to keep the run short."""
     section = page.partition("## What happens when\n")[2].partition("\n## ")[0]
     entries = []
     for line in re.findall(r"(?m)^\| .*", section)[1:]:
@@ -53,16 +66,9 @@ def read_entries(page: str) -> list[Entry]:
         entries.append(Entry(find_event(title), "table", "", wait, action, loss))
         if other:
             entries.append(Entry(find_event(title), "table", *match_text(r"`(.+?)`: (.+? s)\b", other).groups()))
-    waits = {}  # by event or by setting
-    for line in re.findall(r"(?m)^- .*", section):
-        names, wait = match_text(r"- (.+?): (\d.*? s)\b", line).groups()
-        for title, setting in re.findall(r"\*(.+?)\*|`(.+?)`", names):
-            waits[setting or find_event(title)] = wait
-    for entry in entries[:]:
-        if (name := entry.setting or entry.event) in waits:
-            entry = entry._replace(wait=waits[name], action="")
-        entries.append(entry._replace(hosts="typical"))
-    return entries
+    typical, _, recommended = section.partition(RECOMMENDED_LIST)
+    return (entries + apply_list(typical, "typical", entries)
+            + apply_list(recommended, "recommended", [entry for entry in entries if not entry.setting]))
 
 
 def select_runs(entry: Entry, records: list[Record]) -> list[Record]:

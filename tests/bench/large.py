@@ -99,12 +99,12 @@ def resync(c, master):
     assert int(info(c, master)["sync_full"]) > before, "there was no full synchronisation"
 
 
-# name -> (event, title, whether the master must move). The Redis that has crashed stays down, so these two come last.
+# name -> (event, title, whether the master must move). The Redis that was killed stays down, so these two come last.
 SCENES = {
     "rewrite": (rewrite, "the master rewrites its AOF", False),
     "resync": (resync, "a replica is synchronised in full", False),
     "planned": (scenes.planned, "planned switchover", True),
-    "kill": (lambda c, master: c.kill_redis(master), "Redis crashes", True),
+    "kill": (lambda c, master: c.kill_redis(master), "Redis is killed", True),
     "power": (lambda c, master: c.power_off(master), "power loss", True),
 }
 

@@ -9,6 +9,7 @@ import time
 import logs
 import scenes
 from automatic import call
+from everyday_hosts import RECOMMENDED
 from netns import now
 from ways import Svipd
 
@@ -21,11 +22,11 @@ PATIENCE = 90  # seconds for a handover, and for the cluster to be ready again
 class Recommended(Svipd):
     """With the recommended settings of doc/OPERATE.md."""
 
-    keys = {**Svipd.keys, "fence": '"nftables"', "max-data-loss": '"10s"'}
+    keys = {**Svipd.keys, **RECOMMENDED.svipd}
 
     def __init__(self):
-        super().__init__(aof=True, redis="min-replicas-to-write 1\n", hurry=False)
-        self.failover_timeout = 10000
+        super().__init__(redis=RECOMMENDED.redis, hurry=False)
+        self.failover_timeout = RECOMMENDED.failover_timeout
 
 
 def count_full_syncs(c):

@@ -11,13 +11,17 @@ import everyday_table
 import fleet
 import large
 from baseline import VERSION
+from everyday_hosts import KINDS
 from scenes import SCENES
 from timelines import draw_all
 from twins import verdict
 from ways import TIMINGS, WAYS
 
 BEGIN, END = "<!-- tests/bench: begin -->", "<!-- tests/bench: end -->"
-HEADLINES = {"power": "the master's host loses power", "reboot": "the master's host reboots",
+HEADLINES = {"segfault": "Redis crashes with 1 GB, and tests its memory (the default)",
+             "segfault-untested": "Redis crashes with 1 GB and `crash-memcheck-enabled no`",
+             "restart": "Redis without `appendonly` is killed and restarted",
+             "power": "the master's host loses power", "reboot": "the master's host reboots",
              "manager-kill": "svipd or keepalived is killed, and not restarted", "restart-empty": "Redis is down for 3 s, and no replica has the data"}
 PATH = {"svipd": "svipd", "floor": "the floor: an address added, one gratuitous ARP", "keepalived": "keepalived, VRRPv3"}
 
@@ -155,9 +159,10 @@ def compare_everyday(records: list[everyday_table.Record]) -> str:
             name = everyday.EVENTS[entry.event].title + (entry.setting and f", with `{entry.setting}`")
             waits.setdefault(name, {})[entry.hosts] = spread([round(outage(r) / 1000, 1) for r in runs], 1)
             if found := everyday_table.judge_entry(entry, runs):
-                off.append(f"- {name}{', on typical hosts' * (entry.hosts == 'typical')}: {'; '.join(found)}.\n")
-    text = "### What happens when\n\n" + head("outage, s: median and range", "the table's hosts", "typical hosts")
-    text += "".join(row(name, wait.get("table", "–"), wait.get("typical", "–")) for name, wait in waits.items())
+                where = "" if entry.hosts == "table" else f", on {KINDS[entry.hosts].title}"
+                off.append(f"- {name}{where}: {'; '.join(found)}.\n")
+    text = "### What happens when\n\n" + head("outage, s: median and range", *(kind.title for kind in KINDS.values()))
+    text += "".join(row(name, *(wait.get(kind, "–") for kind in KINDS)) for name, wait in waits.items())
     text += f"\nEntries played: {sum(map(len, waits.values()))} of {len(entries)}. Entries that are off: {len(off)}.\n"
     return text + "\n" + "".join(off) + "\n" * bool(off)
 
@@ -263,8 +268,8 @@ def headline(records):
         return time + " s" * (time != "never") + loss
 
     text = "| outage, with Sentinel's default timings | svipd | keepalived, tuned | Sentinel-aware client |\n|---|---|---|---|\n"
-    for scene in ("kill", "restart", "restart-clean", "restart-all", "restart-empty", "power", "reboot", "planned",
-                  "manager-kill"):
+    for scene in ("kill", "segfault", "segfault-untested", "restart", "restart-clean", "restart-all", "restart-empty",
+                  "power", "reboot", "planned", "manager-kill"):
         cells = (cell(scene_runs(records, scene=scene, who=who)) for who in ("svipd", "tuned", "redis-py"))
         text += f"| {HEADLINES.get(scene, SCENES[scene][1])} | {' | '.join(cells)} |\n"
     short = [scene_runs(records, scene="power", who=who, timing=timing) for timing in ("5s", "3s") for who in ("svipd", "haproxy")]

@@ -4,6 +4,7 @@
 import contextlib
 import os
 import random
+import resource
 import shutil
 import signal
 import subprocess
@@ -28,6 +29,8 @@ SLOW_DATA = 3               # seconds that each save and each load takes after a
 LEAD = 3                    # seconds for which the client writes between the preparations and the event
 STALL = 10                  # seconds for which the storage stalls
 SERVED = 20                 # ms between two acknowledgements up to which a client is served
+MEGABYTES = 1000            # in each Redis after fill_memory()
+NO_MEMCHECK = "crash-memcheck-enabled no\n"
 
 
 class Ordered:
@@ -43,6 +46,22 @@ class Ordered:
 
 def kill(c):
     c.kill_redis("h1")
+
+
+def fill_memory(c: Way) -> None:
+    """Redis' memory test takes as long for zeros as for any data, and zeros need no network and no disk."""
+    with c.redis("h1") as r:
+        r.sock.settimeout(60)
+        for i in range(MEGABYTES):
+            r.call("SETRANGE", f"big:{i}", 10**6 - 1, "x")
+        assert r.call("WAIT", 2, 50000) == 2, "the replicas have not received the data"
+
+
+def segfault(c: Way) -> None:
+    """Returns when Redis has ended. It dumps no core: a limit of 1, unlike 0, also holds if core_pattern is a pipe."""
+    resource.prlimit(c.hosts["h1"].procs["redis-6379"].pid, resource.RLIMIT_CORE, (1, 1))
+    status = c.end("h1", "redis-6379", signal.SIGSEGV, 120)
+    assert status == -signal.SIGSEGV, f"Redis has not crashed, but ended with {status}"
 
 
 def power(c):
@@ -236,9 +255,11 @@ def sentinels_down(c):
 
 # name -> (event, title, what ends it later, whether Sentinel must name another master)
 SCENES = {
-    "kill": (kill, "Redis crashes", None, True),
-    "kill-saving": (kill, "Redis crashes while the replicas save", None, True),
-    "restart": (restart, "Redis crashes and is restarted", None, False),
+    "kill": (kill, "Redis is killed", None, True),
+    "kill-saving": (kill, "Redis is killed while the replicas save", None, True),
+    "segfault": (segfault, "Redis crashes with 1 GB", None, True),
+    "segfault-untested": (segfault, "Redis crashes with 1 GB, crash-memcheck-enabled no", None, True),
+    "restart": (restart, "Redis is killed and restarted", None, False),
     "restart-clean": (restart_cleanly, f"Redis is restarted, and saves and loads for {SLOW_DATA} s each", None, False),
     "restart-behind": (slow_restart, "Redis is down for 3 s, replicas behind", None, False),
     "restart-empty": (slow_restart, "Redis is down for 3 s, replicas empty", None, False),
@@ -259,13 +280,15 @@ SCENES = {
     "manager-kill": (manager_kill, "the manager is killed, and nothing restarts it", None, False),
     "sentinels-down": (sentinels_down, "two Sentinels are down", None, False),
 }
+BIG = ("segfault", "segfault-untested")  # these need 3 GB, and a core for the memory test
 # What happens 3 s before the event.
 BEFORE = {"restart-behind": fall_behind, "restart-empty": rebuild, "away-empty": rebuild_late, "away-empty-limit": rebuild_late,
           "power-loading": load_slowly, "kill-saving": save_slowly, "planned-saving": save_slowly,
-          "reset": prepare_long_load, "restart-clean": add_slow_data}
+          "reset": prepare_long_load, "restart-clean": add_slow_data, **dict.fromkeys(BIG, fill_memory)}
 AOF = ("restart-behind", "restart-empty", "away-empty", "away-empty-limit", "cold-start")  # so that waiting for the master keeps all data
 KEYS = {"away-empty-limit": {"max-data-loss": '"10s"'}}  # of svipd.conf
-OPTIONS = {"power-loading": {"redis": "min-replicas-to-write 1\n"}, "power-stall": {"slow_disk": True}}  # of Way
+OPTIONS = {"power-loading": {"redis": "min-replicas-to-write 1\n"}, "power-stall": {"slow_disk": True},
+           "segfault-untested": {"redis": NO_MEMCHECK}}  # of Way
 ANNOUNCED = ("planned", "planned-saving", "reboot")  # svipd goes on serving until the moment suits Sentinel
 
 

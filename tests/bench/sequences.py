@@ -34,7 +34,7 @@ class Kind(NamedTuple):
 
 KINDS = {
     "Redis stops": Kind(_terminate("redis-6379"), start_when_ended, (0.5, 1, 3, 12), 0.3),
-    "Redis crashes": Kind(lambda c, name: c.kill_redis(name), lambda c, name: c.start_redis(name), (0.1, 1, 3, 12), 0.3),
+    "Redis is killed": Kind(lambda c, name: c.kill_redis(name), lambda c, name: c.start_redis(name), (0.1, 1, 3, 12), 0.3),
     "power is off": Kind(lambda c, name: c.power_off(name), lambda c, name: c.boot(name), (5, 10, 15), 2.5),
     "cut off": Kind(None, None, (3, 5, 8), 2.5),
     "Sentinel stops": Kind(_terminate("sentinel"), _start_sentinel, (1, 8), 0),

@@ -55,8 +55,8 @@ REPLICAS = {
 }
 FAULTS = {
     "Redis is restarted": after(0.5, lambda c: stop_redis(c, "h1"), lambda c: c.start_redis("h1")),
-    "Redis crashes and is restarted": after(0.5, lambda c: c.kill_redis("h1"), lambda c: c.start_redis("h1")),
-    "Redis crashes": lambda c: c.kill_redis("h1"),
+    "Redis is killed and restarted": after(0.5, lambda c: c.kill_redis("h1"), lambda c: c.start_redis("h1")),
+    "Redis is killed": lambda c: c.kill_redis("h1"),
     "a cut of 1.5 s": after(1.5, lambda c: c.isolate("h1"), lambda c: c.heal()),
     "a cut of 6 s": after(6, lambda c: c.isolate("h1"), lambda c: c.heal()),
     "a cut of 6 s with the client": after(6, lambda c: c.isolate("h1", keep=["client"]), lambda c: c.heal()),

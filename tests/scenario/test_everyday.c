@@ -16,7 +16,11 @@ enum {
 	SETTLED_MS = 15000, /* a standing fault has lasted so long when the event comes */
 	WATCH_MS = 45000,   /* longer than Sentinel's timeout */
 	UNNOTICED_MS = 100, /* a shorter wait counts as none */
+	REPORT_MS = 200,    /* a Redis that crashes writes its report, and frees 1 GB */
+	MEMCHECK_MS = 9000, /* it tests that memory */
 };
+
+static bool tests_memory; /* crash-memcheck-enabled */
 
 /* ---- the events; A is the master ---- */
 
@@ -64,9 +68,17 @@ restart_master(void)
 }
 
 static void
-crash_master(void)
+kill_master(void)
 {
 	crash_redis(A);
+}
+
+static void
+return_at_once(void)
+{
+	crash_redis(A);
+	run(100);
+	start_redis(A, AOF, 0);
 }
 
 static void
@@ -82,10 +94,18 @@ return_with_snapshot(void)
 }
 
 static void
-crash_unheard(void)
+kill_unheard(void)
 {
 	cut_heartbeats(A);
 	run(SETTLED_MS);
+	crash_redis(A);
+}
+
+static void
+crash_master(void)
+{
+	freeze_redis(A, true);
+	run(REPORT_MS + (tests_memory ? MEMCHECK_MS : 0));
 	crash_redis(A);
 }
 
@@ -168,9 +188,11 @@ static const struct {
 	{ "You restart svipd", restart_svipd },
 	{ "You stop svipd while no replica is in sync", stop_without_replicas },
 	{ "You restart Redis, which saves for 3 s and loads for 3 s", restart_master },
-	{ "Redis crashes, and stays down", crash_master },
-	{ "Redis without `appendonly` crashes, and is back at once", return_with_snapshot },
-	{ "Redis crashes while heartbeats are blocked", crash_unheard },
+	{ "Redis is killed, and stays down", kill_master },
+	{ "A small Redis with `appendonly` is killed, and is back at once", return_at_once },
+	{ "Redis without `appendonly` is killed, and is back at once", return_with_snapshot },
+	{ "Redis is killed while heartbeats are blocked", kill_unheard },
+	{ "Redis crashes with 1 GB", crash_master },
 	{ "Redis hangs", hang_master },
 	{ "The host loses power", power_master_off },
 	{ "Its network fails for 1 s", cut_briefly },
@@ -189,7 +211,7 @@ enum { EVENTS = sizeof(events) / sizeof(events[0]) };
 static bool
 is_futile(int event)
 {
-	return events[event].play == stop_without_replicas || events[event].play == crash_unheard;
+	return events[event].play == stop_without_replicas || events[event].play == kill_unheard;
 }
 
 /* ---- the page ---- */
@@ -258,7 +280,7 @@ check_wait(const char *cell)
 	double low, high;
 	int figures = sscanf(cell, "%lf to %lf", &low, &high);
 
-	if (reads_as(cell, "as long as that lasts")) {
+	if (strstr(cell, "then until a replica takes over or svipd is back") != NULL) {
 		CHECK(holder() == NOBODY && longest_outage() >= WATCH_MS);
 		return;
 	}
@@ -296,14 +318,15 @@ set_up_servers(void)
 	}
 }
 
-/* `setting` is a line of svipd.conf, Sentinel's timeout, or empty. */
+/* `setting` is a line of svipd.conf, Sentinel's timeout, Redis' memory test, or empty. */
 static void
 play_event(int event, const char *setting)
 {
 	int down_after_ms = 0;
 	bool of_sentinel = sscanf(setting, "down-after-milliseconds %d", &down_after_ms) == 1;
 
-	start(.before = set_up_servers, .conf = of_sentinel ? "" : setting,
+	tests_memory = strcmp(setting, "crash-memcheck-enabled no") != 0;
+	start(.before = set_up_servers, .conf = of_sentinel || !tests_memory ? "" : setting,
 	    .down_after_ms = down_after_ms);
 	events[event].play();
 	run(WATCH_MS);

@@ -3,23 +3,32 @@
 runs here."""
 
 import json
+import re
+import sys
 
+import bench
 import everyday
+import everyday_hosts
 import everyday_table
 import jobs
 import pytest
 import report
+from cluster import REPO
 
 pytestmark = pytest.mark.ci
 
-PAGE = """## What happens when
+PAGE = f"""## What happens when
 
 | event | what svipd does | clients wait for about | lost writes | the wait with another setting |
 |---|---|---|---|---|
 | The host loses power | Fails over (`host-down`) | 5 s | nothing | `lease = 1s`: 2 to 3 s |
-| You stop svipd | Releases the VIP after 60 s | as long as that lasts | nothing | |
+| You stop svipd | Releases the VIP after 60 s | {everyday_table.ENDLESS} | nothing | |
 
 - *You stop svipd*, or the entry with `lease = 1s`: 9 s, for some reason.
+
+**With all [recommended settings](OPERATE.md),** these waits differ:
+
+- *The host loses power*: 20 s.
 """
 POWER = {"bench": "everyday", "event": "power", "hosts": "table", "setting": "", "action": "Fails over",
          "triggers": ["host-down"], "released": 1, "outage": 5100, "lost_span": 0, "problems": []}
@@ -45,9 +54,9 @@ def test_a_row_without_an_event_is_refused():
 
 
 def test_runs_that_agree_with_the_page_are_not_reported(page):
-    runs = [POWER, STOP, {**POWER, "hosts": "typical"},
+    runs = [POWER, STOP, {**POWER, "hosts": "typical"}, {**POWER, "hosts": "recommended", "outage": 20000},
             *({**run, "hosts": "typical", "outage": 9000} for run in (STOP, SHORT_LEASE))]
-    assert "Entries played: 5 of 6. Entries that are off: 0." in report.compare_everyday(runs)
+    assert "Entries played: 6 of 8. Entries that are off: 0." in report.compare_everyday(runs)
 
 
 @pytest.mark.parametrize("run, words", [
@@ -58,7 +67,9 @@ def test_runs_that_agree_with_the_page_are_not_reported(page):
     ({**POWER, "triggers": ["redis-down"]}, "(redis-down)"),
     ({**POWER, "lost_span": 5}, "5 ms of writes are lost"),
     ({**SHORT_LEASE, "problems": ["two holders"]}, "two holders"),
-    ({**SHORT_LEASE, "hosts": "typical"}, 'on typical hosts: clients wait for 2.5 s, not "9 s"'),
+    ({**SHORT_LEASE, "hosts": "typical"}, 'with only snapshots: clients wait for 2.5 s, not "9 s"'),
+    ({**POWER, "hosts": "recommended"}, 'with the recommended settings: clients wait for 5.1 s, not "20 s"'),
+    ({**STOP, "hosts": "recommended", "outage": 9000}, "wait for 9.0 s"),
     ({**STOP, "outage": 500}, "wait for 0.5 s"),
     ({**STOP, "released": 500}, "not released after 60 s"),
 ])
@@ -71,6 +82,41 @@ def test_an_entry_that_is_off_is_reported(page, run, words):
 def test_only_an_action_with_a_condition_may_differ_in_a_minority_of_runs(action, right, off):
     entry = everyday_table.Entry("power", "table", "", "5 s", f"{action} (`host-down`)", "nothing")
     assert bool(everyday_table.judge_entry(entry, [POWER] * right + [{**POWER, "action": "Keeps the VIP"}])) == off
+
+
+@pytest.mark.parametrize("event, hosts, setting, outage", [
+    ("kill", "table", "", 850), ("segfault", "table", "", 10000), ("segfault", "recommended", "", 1100),
+    ("segfault", "table", "crash-memcheck-enabled no", 1100), ("kill-restart-small", "recommended", "", 6000)])
+def test_the_manual_states_what_a_crash_and_the_recommended_settings_cost(event, hosts, setting, outage):
+    entries = everyday_table.read_entries(everyday_table.PAGE.read_text())
+    wait, = (entry.wait for entry in entries if entry[:3] == (event, hosts, setting))
+    assert everyday_table.fits_time(wait, outage / 1000)
+
+
+def test_the_recommended_hosts_have_each_setting_of_redis_that_the_manual_recommends():
+    page = (REPO / "doc/OPERATE.md").read_text()
+    table = page.partition("## Recommended settings")[2].partition("| sentinel.conf")[0]
+    cells = " ".join(line.split("|")[2] for line in table.splitlines() if line.startswith("|"))
+    defaults = {"repl-diskless-sync yes", "repl-diskless-sync-delay 5"}
+    recommended = set(re.findall(r"`([a-z-]+ \w+)`", cells)) - defaults
+    assert "appendonly yes" in recommended and recommended <= set(everyday_hosts.RECOMMENDED.redis.splitlines())
+
+
+def test_the_readme_tells_a_kill_from_a_crash():
+    runs = [{"bench": "scene", "timing": "default", "who": "svipd", "scene": scene, "outage": outage, "lost": 0}
+            for scene, outage in (("kill", 840), ("segfault", 9000), ("segfault-untested", 1100))]
+    table = report.headline(runs)
+    assert "| Redis is killed | 0.84 s |" in table
+    assert "| Redis crashes with 1 GB, and tests its memory (the default) | 9.0 s |" in table
+    assert "| Redis crashes with 1 GB and `crash-memcheck-enabled no` | 1.1 s |" in table
+
+
+def test_at_most_two_clusters_with_a_gigabyte_run_at_a_time(monkeypatch):
+    monkeypatch.setattr(sys, "argv", ["bench", "--jobs", "12"])
+    widths = {job.name: width for pool, width in bench.plan_pools(bench.arguments()) for job in pool}
+    assert {width for name, width in widths.items() if "segfault" in name} == {2}
+    assert widths["scenes tuned segfault-untested default"] == widths["everyday segfault recommended"] == 2
+    assert (widths["scenes svipd kill default"], widths["everyday kill recommended"]) == (12, 8)
 
 
 def test_repeated_jobs_are_counted(tmp_path):
