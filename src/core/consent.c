@@ -151,6 +151,18 @@ core_consent_unable(const struct core *c, svip_ms now)
 	return peer_missing(c, able);
 }
 
+bool
+core_may_get_consent(const struct core *c, int instance, svip_ms since, svip_ms now)
+{
+	const struct instance *in = &c->inst[instance];
+	uint32_t heard = 0;
+
+	for (int p = 0; p < c->conf.n_nodes; p++)
+		heard |= (uint32_t)(c->peer[p].echoed >= since) << p;
+	return c->conf.consent_on_quorum_loss && in->consent.named && may_consent(c, in, now) &&
+	       peer_missing(c, heard & ~core_consent_unable(c, now)) == 0;
+}
+
 static bool
 entitled(const struct core *c, const struct instance *in, svip_ms now)
 {

@@ -51,7 +51,8 @@ SWEEP_BY(clients_do_not_wait_for_the_old_snapshot_of_a_master_that_hung, 0, 1, 1
 	let_replicas_lag(at == 1);
 	hang_and_crash(2000);
 	start_redis(A, SNAPSHOT, 20000);
-	run(3000);
+	expect(1500, "host.[BC] takes the VIP");
+	run(25000);
 	BETWEEN(lost_writes(), 1, LAGGING_WRITES);
 	CHECK(healthy() && holder() != A);
 }

@@ -316,6 +316,28 @@ a_hold_by_consent_ends_when_redis_exits(void **state)
 }
 
 static void
+consent_is_possible_only_for_the_named_node_and_with_all_peers(void **state)
+{
+	begin();
+	grants();
+	assert_false(core_may_get_consent(core, 0, now, now));
+	keep();
+	post_kind(EV_GONE);
+	post_kind(EV_CLEAR);
+	assert_true(core_may_get_consent(core, 0, now, now));
+	assert_false(core_may_get_consent(core, 0, now, now + 10 * LEASE));
+	now++;
+	say(1, 0, (struct hb_instance){ 0 });
+	assert_false(core_may_get_consent(core, 0, now, now));
+	say(2, 0, (struct hb_instance){ 0 });
+	assert_true(core_may_get_consent(core, 0, now, now));
+	core->conf.observe = true;
+	assert_false(core_may_get_consent(core, 0, now, now));
+	core->conf.observe = core->conf.consent_on_quorum_loss = false;
+	assert_false(core_may_get_consent(core, 0, now, now));
+}
+
+static void
 a_removed_instance_ends_its_request(void **state)
 {
 	hold();
@@ -358,6 +380,7 @@ main(void)
 		T(a_node_grants_unless_it_is_or_becomes_the_master),
 		T(a_grant_delays_acquiring_by_timeout_but_not_by_yields),
 		T(a_hold_by_consent_ends_when_redis_exits),
+		T(consent_is_possible_only_for_the_named_node_and_with_all_peers),
 		T(a_removed_instance_ends_its_request),
 		T(a_holder_in_maintenance_gets_its_lease_back),
 	};

@@ -250,6 +250,16 @@ final_save_leaves_the_replicas_behind(struct schedule *s)
 	add(s, 2000 + below(900), REDIS_RESTART, BIT(A), 20, 300);
 }
 
+/* The holder has the VIP by consent when its Redis is restarted with all its data. */
+static void
+master_restarts_without_most_sentinels(struct schedule *s)
+{
+	persist_alike(s, ONE_OF(AOF, SNAPSHOT));
+	s->load_ms = MIN(s->load_ms, 3000);
+	add(s, 0, SENTINEL_CRASH, replicas(s), 50000, 80000);
+	add(s, spread(3000, 10000), REDIS_RESTART, BIT(A), 100, 2000);
+}
+
 bool
 draw_rare(struct schedule *s)
 {
@@ -279,6 +289,7 @@ draw_rare(struct schedule *s)
 		{ one_sentinel_has_a_short_timeout, true },
 		{ final_save_ends_before_the_timeout, true },
 		{ final_save_leaves_the_replicas_behind, false },
+		{ master_restarts_without_most_sentinels, false },
 	};
 	size_t i = (size_t)s->seed % CYCLE;
 

@@ -26,6 +26,7 @@ static struct ledger {
 	unsigned server_run_id, master_run_id;
 	int64_t acknowledged;
 	uint32_t served_id; /* the newest write when the client was last served */
+	int named;          /* the node that may ask for consent, or NOBODY */
 	bool emptied;
 	bool distrusted; /* svipd's last reason for a failover was that the master had lost data */
 	bool forcing;    /* svipd's last request was that of handover --force */
@@ -271,11 +272,8 @@ any_is_blocked(void)
 	return false;
 }
 
-/*
- * The VIP needs a svipd that is not in maintenance, and that reaches a majority of the Sentinels.
- */
 static bool
-is_unattended(int h)
+reaches_majority(int h)
 {
 	int sentinels = 0;
 
@@ -285,8 +283,45 @@ is_unattended(int h)
 
 		sentinels += s->running && !fake_sentinel_blocked(s) && net_both_ways(h, i);
 	}
+	return sentinels > world->n_hosts / 2;
+}
+
+/* A svipd remembers that a majority has named its node, but only until it ends. */
+static void
+track_named_node(int m)
+{
+	if (m != NOBODY && reaches_majority(m))
+		ledger->named = m;
+	if (ledger->named != NOBODY && !world->host[ledger->named].running)
+		ledger->named = NOBODY;
+}
+
+/* Consent needs every other node, and none of them may have a master. */
+static bool
+can_get_consent(int h)
+{
+	EACH_HOST(i)
+	{
+		const struct redis *r = &world->redis[i];
+
+		if (i == h || !has_redis(schedule, i))
+			continue;
+		if (!world->host[i].running || !net_both_ways(h, i) ||
+		    world->heartbeats_cut[h][i] || (r->running && r->master == NOBODY))
+			return false;
+	}
+	return schedule->consent && ledger->named == h;
+}
+
+/*
+ * The VIP needs a svipd that is not in maintenance, and that has a majority of the Sentinels or the
+ * consent of its peers.
+ */
+static bool
+is_unattended(int h)
+{
 	return !world->host[h].running || suffers(h, BIT(MAINTENANCE)) ||
-	       sentinels <= world->n_hosts / 2;
+	       !(reaches_majority(h) || can_get_consent(h));
 }
 
 /* A master that could serve need not wait for such a leader. */
@@ -316,6 +351,7 @@ on_tick(int ticks)
 	world_after(TICK_MS * 1000, on_tick, ticks + 1);
 	if (m != NOBODY)
 		watch_master(m);
+	track_named_node(m);
 	if (!ledger_client_is_served()) {
 		ledger->outcome.outage_ms += TICK_MS;
 		if (leader_is_stalled(m))
@@ -381,6 +417,7 @@ ledger_open(const struct schedule *s)
 	ledger = search_shared(sizeof(*ledger));
 	ledger->next = (struct takeover){ .from = A, .all_requested = true };
 	ledger->server_run_id = world->redis[A].run_id;
+	ledger->named = NOBODY;
 	ledger->outcome.hash = HASH_START;
 	world_observe(on_line);
 	world_after(TICK_MS * 1000 / 2, on_tick, 0);
