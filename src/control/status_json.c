@@ -370,7 +370,7 @@ report_sentinels(const struct report *r)
 	for (int s = 0; s < r->set->n_sentinels && s < r->core->conf.n_sentinels; s++) {
 		const struct sentinel_status *st = &r->sentinel[s];
 		bool heard = st->last_reply_ms >= 0;
-		int node = master_view_node(r->set, &r->set->sentinel[s]);
+		int node = report_sentinel_node(r, s);
 
 		j = json_object();
 		put(j, "address", host(&r->set->sentinel[s]));

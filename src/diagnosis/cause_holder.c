@@ -22,8 +22,7 @@ bool
 cause_is_blackholed(const struct report *r, int node)
 {
 	for (int s = 0; s < r->core->conf.n_sentinels; s++) {
-		if (r->sentinel[s].why == RCONN_BLACKHOLE &&
-		    master_view_node(r->set, &r->set->sentinel[s]) == node)
+		if (r->sentinel[s].why == RCONN_BLACKHOLE && report_sentinel_node(r, s) == node)
 			return true;
 	}
 	return false;
@@ -52,7 +51,7 @@ cause_host_is_down(const struct report *r, int node)
 	if (node == r->core->conf.self || core_peer_state(r->core, node, r->now) != PEER_SILENT)
 		return false;
 	for (int s = 0; s < r->core->conf.n_sentinels; s++) {
-		if (master_view_node(r->set, &r->set->sentinel[s]) != node)
+		if (report_sentinel_node(r, s) != node)
 			continue;
 		if (!no_sign_of_life(&r->sentinel[s]))
 			return false;
@@ -89,7 +88,7 @@ cause_host_down(struct cause *c)
 		           cause_whose(c));
 	/* Shorten the time of silence if a Sentinel on that host has answered more recently. */
 	for (int s = 0; s < c->core->conf.n_sentinels; s++) {
-		if (master_view_node(c->set, &c->set->sentinel[s]) == c->index &&
+		if (report_sentinel_node(c->report, s) == c->index &&
 		    c->report->sentinel[s].last_reply_ms >= 0)
 			silent = min_ms(silent, c->report->sentinel[s].last_reply_ms);
 	}

@@ -25,18 +25,6 @@ named_in_vain(const struct cause *c)
 	                                                                         : NULL;
 }
 
-/* Finds the node that has this address, or to which the master's name resolves. Returns -1 if there
- * is none. */
-static int
-node_of(const struct cause *c, const struct svip_host *h)
-{
-	const struct slot_names *names = &c->slot->names;
-
-	return names->master != 0 && names->master == svip_host_id(h)
-	           ? svip_addr_find(&names->node, c->set->node, c->set->n_nodes)
-	           : master_view_node(c->set, h);
-}
-
 static bool
 has_name_fault(const struct cause *c)
 {
@@ -192,7 +180,7 @@ cause_redis_port(struct cause *c)
 
 	if (!set_nodes_tell(conf))
 		return false;
-	if (master != NULL && node_of(c, master) != -1)
+	if (master != NULL && report_redis_node(c->report, c->index, master) != -1)
 		port = master->port;
 	else if (check->absent >= SURE)
 		port = check->other_port;
@@ -254,7 +242,7 @@ cause_master_stranger(struct cause *c)
 		return false;
 	cannot_be_node = is_virtual(c->report, master) || svip_host_loopback(master) ||
 	                 (svip_host_addr(master, &a) && a.family != c->set->node[0].family);
-	if (node_of(c, master) != -1 || cannot_be_node)
+	if (report_redis_node(c->report, c->index, master) != -1 || cannot_be_node)
 		return false;
 	return advise_stranger(c, master) &&
 	       cause_say(c,
@@ -308,7 +296,7 @@ cause_redis_apart(struct cause *c)
 {
 	const struct listing *check = &c->slot->listing;
 	struct master_view named = report_master(c->report, c->index);
-	int node = named.count > 0 ? node_of(c, named.master) : -1;
+	int node = named.count > 0 ? report_redis_node(c->report, c->index, named.master) : -1;
 	bool missing =
 	    check->absent >= SURE ? check->other_port == 0 : is_replica_missing(c, &named);
 	bool second_master =
@@ -404,7 +392,8 @@ cause_not_announced(struct cause *c)
 	/* These causes are more exact, and are reported by themselves. */
 	if (cause_redis_apart(c) || cause_redis_port(c) || cause_replica_upstream(c))
 		return false;
-	if (node_of(c, known) != -1 || svip_host_same(known, &conf->announce))
+	if (report_redis_node(c->report, c->index, known) != -1 ||
+	    svip_host_same(known, &conf->announce))
 		return cause_next(c,
 		           "«%s INFO replication»; if its link is up, " READINESS_MISANNOUNCED,
 		           cause_cli(c, CLI_REDIS)) &&

@@ -384,8 +384,7 @@ static bool
 follows_from_its_host(const struct cause *c)
 {
 	if (c->code == CODE_SENTINEL_SILENT)
-		return has_gone_down(
-		    c->report, master_view_node(c->set, &c->set->sentinel[c->index]));
+		return has_gone_down(c->report, report_sentinel_node(c->report, c->index));
 	return c->code == CODE_PEER_SILENT && has_gone_down(c->report, c->index);
 }
 

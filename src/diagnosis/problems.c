@@ -54,7 +54,7 @@ is_symptom(const struct cause *c)
 			return true;
 		return (p.nodes >> c->index & 1) != 0 && c->code != CODE_CONFIG_DIFFERS;
 	case CAUSE_OF_SENTINEL:
-		node = master_view_node(c->set, &c->set->sentinel[c->index]);
+		node = report_sentinel_node(c->report, c->index);
 		return (p.sentinels >> c->index & 1) != 0 ||
 		       (node != -1 && (p.hosts_down >> node & 1) != 0);
 	case CAUSE_OF_INSTANCE:

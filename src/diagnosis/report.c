@@ -24,3 +24,26 @@ report_name_unusable(const struct report *r, int instance)
 	return names->fault != NAME_FINE && names->fault != NAME_OTHER_REDIS &&
 	       r->now < names->fault_until;
 }
+
+int
+report_sentinel_node(const struct report *r, int sentinel)
+{
+	struct svip_addr addr;
+
+	if (!svip_host_addr(&r->set->sentinel[sentinel], &addr))
+		addr = r->sentinel[sentinel].addr;
+	if (addr.family == 0)
+		return -1;
+	return svip_addr_loopback(&addr) ? r->set->self
+	                                 : svip_addr_find(&addr, r->set->node, r->set->n_nodes);
+}
+
+int
+report_redis_node(const struct report *r, int instance, const struct svip_host *host)
+{
+	const struct slot_names *names = &r->slot[instance].names;
+
+	if (names->master != 0 && names->master == svip_host_id(host))
+		return svip_addr_find(&names->node, r->set->node, r->set->n_nodes);
+	return master_view_node(r->set, host);
+}

@@ -55,4 +55,8 @@ bool report_held_by_consent(const struct report *, int instance);
  */
 bool report_name_unusable(const struct report *, int instance);
 
+/* These return the node on which a server runs, also if it is known by a host name; or -1. */
+int report_sentinel_node(const struct report *, int sentinel);
+int report_redis_node(const struct report *, int instance, const struct svip_host *);
+
 #endif

@@ -131,6 +131,8 @@ enum { SENTINEL_ODD_MAX = 4 };
 struct sentinel_status {
 	enum rconn_why why; /* why it does not answer; RCONN_FINE if no connection has failed */
 	bool unresolved;    /* the lookup of its name has failed */
+	/* From the last lookup that succeeded: a node's address, or the first. Family 0: none. */
+	struct svip_addr addr;
 	/* Only for display: "connected", "connecting", "resolving", "refused", "timeout", … */
 	const char *state;
 	bool up;                     /* it has replied recently, and no fault is known */

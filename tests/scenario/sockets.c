@@ -344,7 +344,8 @@ on_resolved(struct ev_loop *loop, ev_timer *w, int revents)
 	struct svip_addr addr;
 
 	free(w);
-	if (r.host != NOBODY && !HERE->no_dns && svip_addr_parse(net_address(r.host), &addr))
+	if (r.host != NOBODY && !HERE->no_dns && !world->host[r.host].name_removed &&
+	    svip_addr_parse(net_address(r.host), &addr))
 		r.done(r.ctx, &addr, 1, NULL);
 	else
 		r.done(r.ctx, NULL, 0, "Name or service not known");

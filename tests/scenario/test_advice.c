@@ -1288,3 +1288,116 @@ SWEEP_BY(a_failover_command_is_named_although_the_sentinels_see_its_redis_down, 
 	run(30000);
 	CHECK(healthy() && master() == (at >= 2 ? A : C) && lost_writes() == 0);
 }
+
+/* ---- host names ---- */
+
+enum { DIAGNOSIS_MAX = 16384 };
+
+/* Appends a line, with addresses in place of host names and a # in place of each other number. */
+static void
+append_line(char *diagnosis, const char *line)
+{
+	char *to = diagnosis + strlen(diagnosis);
+
+	CHECK(strlen(diagnosis) + 2 * strlen(line) + 2 < DIAGNOSIS_MAX);
+	while (*line != '\0') {
+		if (strncmp(line + 1, ".test", 5) == 0) {
+			to = stpcpy(to, net_address(*line - 'a'));
+			line += strlen("a.test");
+		} else if (strncmp(line, "10.0.0.", 7) == 0) {
+			to = mempcpy(to, line, strlen(VIP));
+			line += strlen(VIP);
+		} else if (strspn(line, "0123456789") > 0) {
+			*to++ = '#';
+			line += strspn(line, "0123456789");
+		} else {
+			*to++ = *line++;
+		}
+	}
+	strcpy(to, "\n");
+}
+
+static void
+append_fields(char *diagnosis, const json_t *rows, const char *const *keys)
+{
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(rows, i, row) {
+		for (const char *const *key = keys; *key != NULL; key++) {
+			char *value = json_dumps(json_object_get(row, *key), JSON_ENCODE_ANY);
+
+			CHECK(value != NULL);
+			append_line(diagnosis, value);
+			free(value);
+		}
+	}
+}
+
+/* Collects what `status`, `sentinels` and `members` say on this host. */
+static void
+append_diagnosis(char *diagnosis, int host)
+{
+	json_t *status = json_loads(svipctl(host, "status"), 0, NULL);
+	json_t *sentinels = json_loads(svipctl(host, "sentinels"), 0, NULL);
+	json_t *members = json_loads(svipctl(host, "members"), 0, NULL);
+	const json_t *instance = json_array_get(json_object_get(members, "instances"), 0);
+
+	CHECK(instance != NULL && json_array_size(json_object_get(sentinels, "sentinels")) == 3);
+	append_line(diagnosis, text("on %c:", 'A' + host));
+	append_fields(diagnosis, json_object_get(status, "problems"),
+	    (const char *[]){ "cause", "severity", "next", NULL });
+	append_fields(diagnosis, json_object_get(sentinels, "sentinels"),
+	    (const char *[]){ "host_down", NULL });
+	append_fields(diagnosis, json_object_get(instance, "members"),
+	    (const char *[]){ "host", "redis", "sentinel", "svipd", "obstacle", NULL });
+	json_decref(status);
+	json_decref(sentinels);
+	json_decref(members);
+}
+
+enum host_fault { CRASH, POWER_LOSS, NAME_REMOVED_TOO, CUT, BLACKHOLE, HOST_FAULTS };
+
+static void
+strike_host(enum host_fault fault, int victim)
+{
+	if (fault == CRASH)
+		crash_redis(victim);
+	else if (fault == CUT || fault == BLACKHOLE)
+		isolate(victim);
+	else
+		power_off(victim);
+	world->host[victim].name_removed = fault == NAME_REMOVED_TOO;
+	for (int h = A; h <= C; h++)
+		world->host[h].blackholes = fault == BLACKHOLE && h != victim ? 1u << victim : 0;
+}
+
+/* The master's host or a replica's is struck, with and without auto-failover. */
+SWEEP_BY(host_names_give_the_same_diagnosis_as_addresses, 0, 4 * HOST_FAULTS - 1, 1)
+{
+	static char said[2][DIAGNOSIS_MAX];
+	int victim = at / 2 % 2 == 0 ? A : B;
+
+	for (int names = 0; names <= 1; names++) {
+		start(.manual = MANUAL, .names = names, .sentinel_names = names);
+		run(4000);
+		strike_host((enum host_fault)(at / 4), victim);
+		for (int round = 0; round < 2; round++) {
+			run(round == 0 ? 20000 : 70000);
+			for (int h = A; h <= C; h++) {
+				if (world->host[h].on)
+					append_diagnosis(said[names], h);
+			}
+		}
+	}
+	if (strcmp(said[0], said[1]) != 0)
+		world_fail("with addresses:\n%s\nwith names:\n%s", said[0], said[1]);
+}
+
+SWEEP_BY(why_says_that_the_svipd_of_a_master_with_a_name_was_stopped, 0, 1, 1)
+{
+	start(.manual = true, .conf = "handover-on-stop = off", .names = at, .sentinel_names = at);
+	stop_svipd(A);
+	run(8000);
+	SAYS(svipctl_why(B), "no node reports holding the VIP: svipd was stopped there");
+}
