@@ -120,8 +120,12 @@ put_outage(json_t *j, const struct move *m)
 
 	if (m->gap_ms >= 0) {
 		ms = before + m->gap_ms + m->refused_ms;
-		/* A holder that has fallen silent has nothing to add to what its peers saw. */
-		if (!m->measured && m->why != MOVE_HOST_DOWN && m->why != MOVE_SVIPD_SILENT)
+		/*
+		 * A holder that has fallen silent has nothing to add to what its peers saw. But if
+		 * the same process resumes, its Redis may have stalled before the lease ended.
+		 */
+		if (!m->measured && ((m->resumed && m->stamp_ms != 0) ||
+		                        (m->why != MOVE_HOST_DOWN && m->why != MOVE_SVIPD_SILENT)))
 			bound = "lower";
 	} else if (m->gap_max_ms > 0) {
 		ms = m->gap_max_ms + m->refused_ms;

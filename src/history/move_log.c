@@ -53,6 +53,9 @@ evidence(const struct context *d, int instance, int node, svip_ms now)
 		return MOVE_SVIPD_STOPPED;
 	if (node != core->conf.self && core_peer_state(core, node, now) != PEER_ALIVE)
 		return redis_is_lost(instance, node, now) ? MOVE_HOST_DOWN : MOVE_SVIPD_SILENT;
+	/* After a stall, the Sentinels' answers are outdated through no fault of theirs. */
+	if (master_of(instance)->moves.stalled_ms != 0)
+		return MOVE_SVIPD_SILENT;
 	if (says.redis == NODE_REDIS_STOPPED)
 		return MOVE_REDIS_DOWN;
 	if (says.obstacle == NODE_LINK_DOWN)
@@ -244,11 +247,11 @@ describe(const struct context *d, int instance, int last, int holder, svip_ms no
 		return false;
 	m->why = holder == last || w->missed_heartbeats || w->why > MOVE_UNKNOWN ? w->why
 	                                                                         : MOVE_SWITCHOVER;
-	if (w->missed_heartbeats &&
+	if (w->missed_heartbeats && w->stalled_ms == 0 &&
 	    w->why == MOVE_SVIPD_SILENT) /* this node may have been the one cut off */
 		m->why = MOVE_UNKNOWN;
 	if (holder != last && w->missed_heartbeats) {
-		m->gap_max_ms = now - w->until + w->unwritable_ms;
+		m->gap_max_ms = now - w->until + max_ms(w->unwritable_ms, w->stalled_ms);
 		m->process = self ? process : 0;
 		return true;
 	}
@@ -257,8 +260,11 @@ describe(const struct context *d, int instance, int last, int holder, svip_ms no
 	                                               : w->until);
 	m->hung_ms = w->hung_since != 0 ? w->until - w->hung_since : 0;
 	m->unwritable_ms = w->unwritable_ms;
+	/* At another epoch, a peer may have served the clients during this node's stall. */
+	if (self && d->core.inst[instance].hold_epoch == w->epoch)
+		m->unwritable_ms = max_ms(m->unwritable_ms, w->blocked_ms);
 	/* While Redis rejects svipd's login, the outage may go on unseen, as during a load. */
-	m->measured = last == d->core.conf.self && !w->unwritable_longer &&
+	m->measured = last == d->core.conf.self && !w->unwritable_longer && w->stalled_ms == 0 &&
 	              !(self && d->core.inst[instance].role_refused);
 	m->process = process;
 	m->stamp_ms = restarted ? 0 : (svip_ms)((self ? clock_us() : peer->sent_us) / 1000);
@@ -372,6 +378,22 @@ void
 move_log_look(int instance)
 {
 	look(instance, clock_ms());
+}
+
+void
+move_log_note_stall(svip_ms stalled_ms)
+{
+	const struct core *core = &context_get()->core;
+	svip_ms now = clock_ms();
+
+	CORE_EACH(i, core) {
+		struct move_log *w = &master_of(i)->moves;
+
+		if (!core_holds(core, &core->inst[i]))
+			continue;
+		w->stalled_ms = stalled_ms;
+		w->blocked_ms = max_ms(now - max_ms(core->inst[i].lease_end, now - stalled_ms), 0);
+	}
 }
 
 void

@@ -23,6 +23,8 @@ struct move_log {
 	svip_ms failed_since;   /* it is seen to have taken no writes since; 0: it is not */
 	svip_ms unwritable_ms;  /* as in struct move, up to `until` */
 	bool unwritable_longer; /* that is only a lower bound */
+	svip_ms stalled_ms;     /* this node has released the VIP after so long a stall; 0: no */
+	svip_ms blocked_ms;     /* the part of that stall after the end of its lease */
 	enum move_why why;
 	/* Data that the local Redis has lost in a restart since that holder acquired the VIP. */
 	struct loss_restart restart;
@@ -39,6 +41,9 @@ void move_log_look(int instance);
 void move_log_heard(int node, const struct heartbeat *); /* only accepted heartbeats */
 /* Checks all instances for moves. Call it with each heartbeat. */
 void move_log_tick(void);
+
+/* Notes that this process has not run for so long. Call it before the core releases the VIPs. */
+void move_log_note_stall(svip_ms stalled_ms);
 
 /*
  * Notes a restart of the local master, for the next acquisition of the VIP if this node makes it.

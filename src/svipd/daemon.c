@@ -101,12 +101,14 @@ on_wake(struct ev_loop *loop, ev_check *w, int revents)
 
 	last_turn = now;
 	clock_offset = offset;
-	if (slept > d->set->poll_ms + d->set->lease_ms / 2)
+	if (slept > d->set->poll_ms + d->set->lease_ms / 2) {
+		move_log_note_stall(slept);
 		jumped("the process was stalled", slept);
-	else if (moved > JUMP_MS || moved < -JUMP_MS)
+	} else if (moved > JUMP_MS || moved < -JUMP_MS) {
 		jumped("the clock was stepped", moved);
-	else if (now >= core_deadline(&d->core))
+	} else if (now >= core_deadline(&d->core)) {
 		events_post(.kind = EV_TICK);
+	}
 	if (taken > 0)
 		log_seldom_as(SET_LOG_NOTICE, &limit, COMPLAIN_MS,
 		    "the event loop was stalled on its CPU by kernel work for another program; migrated to another CPU");

@@ -496,3 +496,66 @@ STORY(a_loss_that_status_has_measured_has_one_figure_everywhere)
 	SAYS(svipctl_history(B), text(">= %d s", seconds));
 	SAYS(svipctl_status(C), text("at least %d s of writes were lost", seconds));
 }
+
+/* ---- svipd's own stalls ---- */
+
+static void
+pause_host(int host, bool paused)
+{
+	freeze_svipd(host, paused);
+	freeze_redis(host, paused);
+	freeze_sentinel(host, paused);
+}
+
+/* In the even steps only svipd stalls, and in the odd ones its whole host. */
+SWEEP_BY(a_stall_of_the_holder_counts_from_the_end_of_its_lease, 0, 11, 1)
+{
+	static const int stall_ms[] = { 1400, 1900, 2300, 3000, 5000, 8000 };
+	void (*stall)(int, bool) = at % 2 == 0 ? freeze_svipd : pause_host;
+	int blocked_ms;
+
+	start(.manual = true);
+	stall(A, true);
+	run(stall_ms[at / 2]);
+	stall(A, false);
+	run(10000);
+	CHECK(holder() == A);
+	blocked_ms = last("host.A takes the VIP") - first("host.A drops the VIP");
+	for (int h = A; h <= C; h++) {
+		SAYS(svipctl_history(h), "!no-quorum");
+		SAYS(svipctl_history(h), at % 2 == 0 ? "svipd-silent >=" : ">=");
+		BETWEEN(field_of_move(h, "outage_ms"), blocked_ms - 50, blocked_ms + 50);
+	}
+}
+
+STORY(a_stall_that_outlasts_a_failover_does_not_lengthen_its_outage)
+{
+	start();
+	pause_host(A, true);
+	expect(60000, "host.[BC] takes the VIP");
+	run(30000);
+	pause_host(A, false);
+	run(20000);
+	for (int h = A; h <= C; h++) {
+		SAYS(svipctl_history(h), "!no-quorum");
+		BETWEEN(field_of_move(h, "outage_ms"), 1000, longest_outage() + 500);
+	}
+}
+
+STORY(a_holder_that_is_short_of_cpu_is_not_blamed_for_a_lost_quorum)
+{
+	start(.manual = true, .conf = "on-quorum-loss = release");
+	for (int h = B; h <= C; h++)
+		freeze_sentinel(h, true);
+	while (elapsed() < 3000) {
+		freeze_svipd(A, true);
+		run(180);
+		freeze_svipd(A, false);
+		run(20);
+	}
+	for (int h = B; h <= C; h++)
+		freeze_sentinel(h, false);
+	run(10000);
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl_history(h), "no-quorum");
+}
