@@ -138,12 +138,30 @@ cause_password(struct cause *c)
 	    s.address, error);
 }
 
+/*
+ * The kernel accepts connections for a server that hangs, so that looks like one without TLS. Puts
+ * that possibility before the advice in c->next. Always returns true.
+ */
+static bool
+advise_on_silent_handshake(struct cause *c, const struct server *s)
+{
+	cause_next(c,
+	    "if it has worked with these settings, it probably hangs, for example %s: see its log. If it has not, %s",
+	    c->about == CAUSE_OF_SENTINEL ? "on its disk or in a DNS lookup"
+	                                  : "in a slow command or on its disk",
+	    c->next);
+	return cause_say(c,
+	    "%s %s does not answer the TLS handshake: it hangs, or does not support TLS on that port",
+	    s->who, s->address);
+}
+
 /* Reports that the TLS handshake fails, or that only one of svipd and the server uses TLS. */
 bool
 cause_tls(struct cause *c)
 {
 	const struct server s = server(c);
 	const char *error = cause_conn_error_text(c);
+	bool silent = cause_conn_error(c) == CONN_ERROR_TLS_SILENT;
 
 	if (s.auth->tls == NULL) {
 		if (c->set->tls.ca_file[0] != '\0')
@@ -157,13 +175,15 @@ cause_tls(struct cause *c)
 		    "%s %s closes the connection and probably requires TLS, but svipd.conf does not enable TLS for it",
 		    s.who, s.address);
 	}
-	if (cause_conn_error(c) == CONN_ERROR_TLS_UNSUPPORTED) {
+	if (silent || cause_conn_error(c) == CONN_ERROR_TLS_UNSUPPORTED) {
 		cause_next(c,
 		    "check whether it uses another port for TLS (tls-port); otherwise %s; then: «svipctl reload»",
 		    c->set->sentinel_auth.tls == NULL || c->set->redis_auth.tls == NULL
 		        ? "remove the tls block from svipd.conf"
 		        : text_of("set in the tls block of svipd.conf: with = \"%s\"",
 		              c->about == CAUSE_OF_SENTINEL ? "redis" : "sentinel"));
+		if (silent)
+			return advise_on_silent_handshake(c, &s);
 		return cause_say(c,
 		    "%s %s does not support TLS on that port, but svipd.conf requires it", s.who,
 		    s.address);

@@ -11,7 +11,7 @@
 #include "ipc/node_report.h"
 #include "os/sysctl.h"
 
-enum { CONFLICT_RECENT_MS = 600000, RECONNECT_MS = 1000, BREAKS_MANY = 10 };
+enum { CONFLICT_RECENT_MS = 600000, RECONNECT_MS = 1000, BREAKS_MANY = 10, STALLS_MANY = 3 };
 
 /* ---- Redis ---- */
 
@@ -148,6 +148,24 @@ cause_redis_breaks(struct cause *c)
 	    cause_cli(c, CLI_REDIS));
 	return cause_say(c,
 	    "the connection to the local Redis, %s, keeps breaking: %" PRIu64 " times in a row",
+	    text_host(&c->conf->redis), b->n);
+}
+
+/* Reports a Redis that keeps stalling. While it does not answer, cause_redis_says() applies. */
+bool
+cause_redis_stalls(struct cause *c)
+{
+	const struct redis_breaks *b = &c->slot->redis_stalls;
+
+	if (b->n < STALLS_MANY || c->report->now >= b->until || cause_redis_says(c))
+		return false;
+	c->local = true;
+	cause_next(c,
+	    "look for slow commands: «%s%s SLOWLOG GET»; and for swapping, a slow disk or a lack of CPU on this host: «vmstat 1 5»",
+	    markup_timeout(set_redis_auth(c->set, c->conf)), cause_cli(c, CLI_REDIS));
+	return cause_say(c,
+	    "the local Redis, %s, keeps stalling: %" PRIu64
+	    " times in a row, it has not answered in time",
 	    text_host(&c->conf->redis), b->n);
 }
 

@@ -112,10 +112,12 @@ cause_error(const struct cause *c)
 	case CONN_ERROR_TLS:
 		return may_be_restarting(c) ? ERROR_OTHER : ERROR_TLS;
 	case CONN_ERROR_TLS_UNSUPPORTED:
+	case CONN_ERROR_TLS_SILENT:
 	case CONN_ERROR_TLS_OWN_EXPIRED:
 		return ERROR_TLS;
 	case CONN_ERROR_DUPLICATE:
 		return ERROR_TWIN;
+	case CONN_ERROR_TIMEOUT:
 	case CONN_ERROR_NONE:
 		break;
 	}

@@ -14,6 +14,8 @@ enum conn_error {
 	CONN_ERROR_TLS_UNSUPPORTED, /* the server does not answer with TLS */
 	CONN_ERROR_TLS_OWN_EXPIRED, /* the server rejects this node's certificate as expired */
 	CONN_ERROR_DUPLICATE,       /* two entries of `sentinels` have the same id */
+	CONN_ERROR_TLS_SILENT,      /* no answer to the handshake: it hangs, or has no TLS */
+	CONN_ERROR_TIMEOUT,         /* svipd has closed it, because a command got no answer */
 };
 
 #endif

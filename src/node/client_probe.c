@@ -190,7 +190,8 @@ on_down(struct probe *p, enum rconn_why why, const char *text)
 		[RCONN_TLS] = CLIENTS_CERTIFICATE,
 	};
 	static struct log_limit limit;
-	bool unanswered = words[why] == CLIENTS_UNKNOWN || p->error == CONN_ERROR_TLS_UNSUPPORTED;
+	bool unanswered = words[why] == CLIENTS_UNKNOWN || p->error == CONN_ERROR_TLS_UNSUPPORTED ||
+	                  p->error == CONN_ERROR_TLS_SILENT;
 
 	if (why == RCONN_SYSTEM) {
 		log_seldom(

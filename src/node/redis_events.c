@@ -35,9 +35,11 @@ enum { AOF_OFF_VALID_MS = 10000, AOF_ON_VALID_MS = 60000 };
  * because every failover closes the connection a few times.
  */
 static void
-count_break(int instance, svip_ms now)
+count_break(int instance, enum conn_error code, svip_ms now)
 {
-	struct redis_breaks *b = &context_get()->slot[instance].redis_breaks;
+	struct slot *slot = slot_of(instance);
+	struct redis_breaks *b =
+	    code == CONN_ERROR_TIMEOUT ? &slot->redis_stalls : &slot->redis_breaks;
 	struct master_view named = context_master(instance, now);
 
 	b->n = now < b->until && named.epoch == b->epoch ? b->n + 1 : 1;
@@ -80,7 +82,7 @@ on_role(int instance, svip_ms asked, bool master, enum reply_fault fault, enum c
 	if (text[0] != '\0' && s->errors->redis_error[0] == '\0') {
 		s->redis_error_since = clock_ms();
 		if (fault == REPLY_NO_CONNECTION)
-			count_break(instance, s->redis_error_since);
+			count_break(instance, code, s->redis_error_since);
 	}
 	/* A test login that failed while Redis was away says nothing about it now. */
 	if (text[0] == '\0' && s->errors->redis_error[0] != '\0')

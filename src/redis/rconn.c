@@ -154,10 +154,12 @@ error_code(const struct rconn *c, enum rconn_why why)
 		return CONN_ERROR_REFUSED;
 	if (why == RCONN_FULL)
 		return CONN_ERROR_FULL;
+	if (why == RCONN_TIMEOUT)
+		return CONN_ERROR_TIMEOUT;
 	if (why == RCONN_TLS)
 		return tls_error_code();
 	if (why == RCONN_CONNECT_TIMEOUT && c->state == SHAKING)
-		return CONN_ERROR_TLS_UNSUPPORTED;
+		return CONN_ERROR_TLS_SILENT;
 	return CONN_ERROR_NONE;
 }
 

@@ -341,3 +341,69 @@ SWEEP_BY(a_user_that_only_the_former_master_has_is_reported_if_logins_fail, 0, 1
 	run(15000);
 	SAYS(svipctl_health(B), "SVIPD OK");
 }
+
+/* ---- svipd's own timeouts ---- */
+
+static void
+stall_redis(int host, int times)
+{
+	for (int i = 0; i < times; i++) {
+		busy_redis(host, 4000);
+		run(4500);
+	}
+}
+
+static void
+kill_connections(int host, int times)
+{
+	for (int i = 0; i < times; i++) {
+		tell_redis(host, "CLIENT KILL TYPE normal");
+		run(1000);
+	}
+}
+
+SWEEP_BY(a_redis_that_keeps_stalling_is_not_said_to_have_its_connections_killed, 3, 12, 9)
+{
+	start(.manual = true);
+	stall_redis(A, at);
+	SAYS(svipctl_status(A), text("keeps stalling: %d times in a row*SLOWLOG GET", at));
+	SAYS(svipctl_status(A), "!CLIENT KILL");
+	run(10000);
+	SAYS(svipctl_status(A), "!keeps stalling");
+}
+
+STORY(killed_connections_and_stalls_are_counted_apart)
+{
+	start(.manual = true);
+	kill_connections(A, 9);
+	stall_redis(A, 1);
+	SAYS(svipctl_status(A), "!keeps");
+	kill_connections(A, 1);
+	SAYS(svipctl_status(A), "keeps breaking: 10 times in a row*CLIENT KILL");
+}
+
+/* From outside, a hang looks like a firewall that lets a connection begin and drops its data. */
+SWEEP_BY(dns_is_named_as_a_possible_cause_only_if_a_sentinel_may_hang, 0, 2, 1)
+{
+	start();
+	if (at == 0)
+		freeze_sentinel(C, true);
+	else if (at == 1)
+		crash_sentinel(C);
+	else
+		power_off(C);
+	run(20000);
+	SAYS(svipctl_status(A), at == 0 ? "firewalls*PING*may hang*DNS*/etc/hosts" : "!DNS");
+}
+
+STORY(dns_is_named_as_a_possible_cause_of_tilt)
+{
+	start();
+	for (int h = B; h <= C; h++) {
+		freeze_sentinel(h, true);
+		run(3000);
+		freeze_sentinel(h, false);
+	}
+	run(20000);
+	SAYS(svipctl_status(A), "TILT*DNS");
+}
