@@ -24,6 +24,8 @@ enum { SENTINEL_PORT = 26379, REDIS_PORT = 6379, DOWN_MAX = 32, READERS_MAX = 25
 
 enum { SILENT_MS = 3000 }; /* a Sentinel that has answered within this time is not down */
 
+enum { HELLO_MS = 3000 }; /* Sentinels announce themselves every 2 s */
+
 /* What `svipctl check` advises with the default of auto-failover-after. */
 enum { ADVISED_DOWN_AFTER_MS = 5000 };
 
@@ -58,6 +60,7 @@ struct found {
 	bool password_typed;    /* Sentinel's password was typed at the prompt */
 	bool by_name;           /* Sentinel knows a Redis by a host name */
 	const char *incomplete; /* a master with replicas that were not found, or NULL */
+	const char *learning;   /* a master whose servers Sentinel may not know yet, or NULL */
 	struct generate_logins logins;
 	struct generate_includes includes;
 	struct svip_addr node[SVIP_NODES_MAX];
@@ -288,7 +291,8 @@ add_replica(struct found *f, const struct given *g, const char *name, const char
 	if (valid && svip_host_loopback(&h))
 		generate_fail(name,
 		    text_of(
-		        "Sentinel knows a replica at %s, a loopback address, which other hosts can't reach: let it follow its master's network address, and then send this to one Sentinel after the other: %s SENTINEL RESET %s",
+		        "Sentinel knows a replica at %s, a loopback address, which other hosts can't reach: let it follow its master's network address, and then send this to one Sentinel after the other, and " GENERATE_RESET_WAIT
+		        ": %s SENTINEL RESET %s",
 		        text_host(&h), generate_masters_cli(&f->sentinel, g), name));
 	if (kind == REPLICA_READER && valid)
 		add_reader(f, &h);
@@ -413,6 +417,24 @@ add_other_sentinels(struct found *f, const redisReply *master, const redisReply 
 	freeReplyObject(r);
 }
 
+/*
+ * SENTINEL RESET clears the master's run id and the age of its role, too. The run id returns with
+ * the replicas, at the next INFO within 10 s. The other Sentinels return with their hellos.
+ */
+static bool
+is_learning(const redisReply *master)
+{
+	const char *age = generate_field(master, "role-reported-time");
+	long long others = atoi(generate_field(master, "num-other-sentinels"));
+
+	if (generate_field(master, "runid")[0] == '\0' &&
+	    strcmp(generate_field(master, "num-slaves"), "0") == 0)
+		return true;
+	/* The usual quorum is the smallest majority. */
+	return age[0] != '\0' && atoll(age) < HELLO_MS &&
+	       others + 1 < 2LL * atoi(generate_field(master, "quorum")) - 1;
+}
+
 static void
 look_at_master(struct found *f, const struct given *g, const redisReply *master)
 {
@@ -446,6 +468,8 @@ look_at_master(struct found *f, const struct given *g, const redisReply *master)
 	if (unlisted > 0)
 		add_unlisted(f, g, name, r, unlisted);
 	add_other_sentinels(f, master, r);
+	if (is_learning(master))
+		f->learning = name;
 	freeReplyObject(r);
 }
 
@@ -495,7 +519,7 @@ check_hosts(const struct found *f, size_t i)
 		if (strcmp(generate_field(f->masters.master[k], "port"), port) == 0)
 			hosts |= f->hosts[k];
 	}
-	if (hosts != all)
+	if (hosts != all && !is_learning(master))
 		generate_complain(generate_field(master, "name"),
 		    text_of(
 		        "Sentinel knows no Redis of this master on %s, so that node would never be ready: run a replica there, or split this file into one for each set of hosts, with its own cluster name and nodes",
@@ -504,9 +528,12 @@ check_hosts(const struct found *f, size_t i)
 
 /* Sentinels that refuse each other stay unknown to each other, or count as down. */
 static void
-warn_of_lone_sentinel(const struct found *f)
+warn_of_missing_servers(const struct found *f)
 {
-	if (f->n_sentinels == 1 && f->n_nodes > 1)
+	if (f->learning != NULL)
+		generate_complain(f->learning,
+		    "Sentinel may not know this master's replicas and other Sentinels yet, as after SENTINEL RESET, so this file may lack hosts: make sure that the master is up, wait 30 s, and generate the file again");
+	else if (f->n_sentinels == 1 && f->n_nodes > 1)
 		generate_complain(text_host(&f->asked),
 		    "only this Sentinel was found, although there are replicas, so no failover is possible if its host fails: run at least three that can reach each other; without a password, that needs `protected-mode no` in each sentinel.conf; then generate the file again");
 }
@@ -708,7 +735,8 @@ print_lists(struct found *f)
 	for (int i = 0; i < f->n_down; i++) {
 		if (svip_host_find(&f->down[i], f->sentinels, f->n_sentinels) == -1)
 			printf(
-			    "# Sentinel %s is down, and left out. Add it if it will return; otherwise run SENTINEL RESET on the others.\n",
+			    "# Sentinel %s is down, and left out. Add it if it will return; otherwise run SENTINEL RESET on the others, and " GENERATE_RESET_WAIT
+			    ".\n",
 			    text_host(&f->down[i]));
 	}
 	printf("sentinels = {");
@@ -883,7 +911,7 @@ config_generate(const struct given *g)
 	if (given.ca_file != NULL)
 		check_certificates(&f, &given);
 	check_passwords(&f, &given);
-	warn_of_lone_sentinel(&f);
+	warn_of_missing_servers(&f);
 	generate_warn_of_exposed_files(&given);
 	signal(SIGPIPE, SIG_DFL);
 	print_file(&f, &given);

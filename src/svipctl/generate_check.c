@@ -137,7 +137,7 @@ refuse_node(const struct svip_addr *node, const char *why, const char *wanted)
 {
 	generate_fail(text_addr(node),
 	    text_of(
-	        "Sentinel knows a Redis at this address, which %s: monitor each master at %s, and put that address into replica-announce-ip of every Redis; when the replicas have reconnected, run SENTINEL RESET on one Sentinel after the other",
+	        "Sentinel knows a Redis at this address, which %s: monitor each master at %s, and put that address into replica-announce-ip of every Redis; when the replicas have reconnected, run SENTINEL RESET on one Sentinel after the other, and " GENERATE_RESET_WAIT,
 	        why, wanted));
 }
 
@@ -173,6 +173,6 @@ generate_check_sentinels(const struct svip_host *sentinel, int n, int n_nodes)
 	for (int i = 0; i < n && n_nodes > 1; i++) {
 		if (svip_host_loopback(&sentinel[i]))
 			generate_fail(text_host(&sentinel[i]),
-			    "a Sentinel announces this loopback address, which other hosts can't reach: set its announce-ip to its host's network address, and then run SENTINEL RESET on one Sentinel after the other");
+			    "a Sentinel announces this loopback address, which other hosts can't reach: set its announce-ip to its host's network address, and then run SENTINEL RESET on one Sentinel after the other, and " GENERATE_RESET_WAIT);
 	}
 }

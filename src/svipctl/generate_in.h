@@ -22,6 +22,9 @@
 #include "commands.h"
 #include "redis_conf.h"
 
+/* Part of all advice to reset. OPERATE.md has the same time under "Reset the Sentinels". */
+#define GENERATE_RESET_WAIT "wait 30 s after each"
+
 /* ---- generate_conn.c ---- */
 
 /* How to connect. */

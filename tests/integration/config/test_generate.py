@@ -384,6 +384,24 @@ def test_it_warns_of_a_node_without_a_redis_for_one_master(make_cluster):
     assert done.returncode == 0 and "other: Sentinel knows no Redis of this master on 10.77.0.13" in done.stderr, done
 
 
+@pytest.mark.ci
+def test_after_a_reset_it_warns_until_the_file_is_complete_again(make_cluster):
+    def is_complete():
+        done = attempt(c)
+        lists, _ = written(done.stdout)
+        complete = len(lists["nodes"]) == len(lists["sentinels"]) == 3
+        assert complete or "wait 30 s, and generate the file again" in done.stderr, done
+        assert "protected-mode" not in done.stderr
+        return complete and done.stderr == ""
+
+    c = make_cluster(start=False, probe=False)
+    c.start(svipd=False)
+    with c.redis("h1", SENTINEL_PORT) as sentinel:
+        for _ in range(2):  # the second reset comes just after an INFO, and so 10 s before the next
+            sentinel.call("SENTINEL", "RESET", "mymaster")
+            netns.eventually(is_complete, "Sentinel knows all servers again", patience=40, every=0.2)
+
+
 def check_generated(c, text):
     """Returns the result of svipd -t for a generated file, after README's steps."""
     path = c.write_config("h2", text.replace("CHANGE-ME", c.all_vips()[0]).replace("/etc/svipd", str(c.dir)))
@@ -476,6 +494,7 @@ def test_replicas_that_connect_over_ipv6_are_refused_with_advice_that_works(make
         done = attempt(c)
         assert_refused(done, f"{c.hosts['h2'].ip6}: Sentinel knows a Redis at this address, which is IPv6 while 10.77.0.11 is IPv4")
         assert "IPv4 address, and put that address into replica-announce-ip" in done.stderr
+        assert "one Sentinel after the other, and wait 30 s after each" in done.stderr
         replica.call("CONFIG", "SET", "replica-announce-ip", c.address("h2"))
         replica.call("CLIENT", "KILL", "TYPE", "master")
         reset_when_known_as(c.address("h2"))
