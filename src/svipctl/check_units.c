@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The notes of `svipctl check` on the systemd units of svipd and the local Redis servers. Must not
- * change the verdict, nor speak of a process whose unit is unknown.
+ * The rows of `svipctl check` on the systemd units of svipd and the local servers. Must not call a
+ * unit fine that it has not found.
  */
 #include "commands.h"
 
@@ -10,10 +10,11 @@
 
 #include "check_row.h"
 #include "field.h"
+#include "redis_conf.h"
 #include "units.h"
 #include "util/text.h"
 
-/* Names of units, as words for the shell. */
+/* Names of units or files, as words for the shell. */
 struct names {
 	char text[TEXT_MAX / 2];
 	bool cut; /* there were more than fit */
@@ -25,7 +26,10 @@ struct servers {
 	struct names unordered; /* they may stop during the handover */
 	struct names reversed;  /* they are ordered to stop before svipd */
 	struct names timed;     /* their load has a time limit */
-	bool need_stop_unit;    /* one is not ordered before svipd's own unit */
+	struct names
+	    modules; /* they load modules on the command line, and are Redis 7.0 or later */
+	struct names unknown; /* the files or addresses of the servers whose units were not found */
+	bool need_stop_unit;  /* one is not ordered before svipd's own unit */
 };
 
 static void
@@ -72,6 +76,9 @@ find_servers(struct servers *s, const json_t *answer, json_t *units)
 		    !runs_one_of(unit, json_object_get(answer, "redis6_files")))
 			continue;
 		add_name(&s->all, name);
+		if (units_has_argument(unit, "--loadmodule") &&
+		    runs_one_of(unit, json_object_get(answer, "redis_files")))
+			add_name(&s->modules, name);
 		if (limits_load(unit))
 			add_name(&s->timed, name);
 		if (units_are_ordered(units, name, UNITS_SVIPD))
@@ -81,6 +88,25 @@ find_servers(struct servers *s, const json_t *answer, json_t *units)
 			add_name(&s->reversed, name);
 		else if (!units_are_ordered(units, name, UNITS_STOP))
 			add_name(&s->unordered, name);
+	}
+}
+
+/* Adds each of these servers that no unit is known to run. */
+static void
+find_unknown(struct names *unknown, const json_t *servers, json_t *units)
+{
+	const json_t *server, *unit;
+	const char *name;
+	size_t i;
+
+	json_array_foreach(servers, i, server) {
+		const char *file = json_string_value(server) ?: "?";
+		bool found = false;
+
+		json_object_foreach(units, name, unit)
+			found |= units_runs_server(unit, file);
+		if (!found)
+			add_name(unknown, file);
 	}
 }
 
@@ -133,6 +159,15 @@ note_idle_stop_unit(json_t *answer, const json_t *stop)
 	    UNITS_STOP " is not active: at a shutdown, Redis may stop before the handover", remedy);
 }
 
+/* A drop-in cannot remove an order. */
+static const char *
+advise_removing_order(const struct names *units)
+{
+	return text_of(
+	    "remove the line that orders it so, such as After=svipd.service or After=multi-user.target; to find it: «systemctl cat svipd %s»; afterwards: «systemctl daemon-reload»; then check again",
+	    units->text);
+}
+
 static void
 note_stop_order(json_t *answer, const struct servers *s)
 {
@@ -142,15 +177,76 @@ note_stop_order(json_t *answer, const struct servers *s)
 		        "%s: at a shutdown, Redis may stop before the handover, which can lose writes",
 		        s->unordered.text),
 		    advise_drop_in(&s->unordered, "stop-order", "[Unit]\\nBefore=" UNITS_STOP));
-	/* A drop-in cannot remove an order, and the one above would make the shutdown hang. */
+	/* The drop-in above would contradict this order. */
 	if (s->reversed.text[0] != '\0')
 		check_row_add(answer, CHECK_ROW_NOTE, "stop-order",
 		    text_of(
 		        "%s: Redis starts after svipd, so at a shutdown it stops before the handover",
 		        s->reversed.text),
+		    advise_removing_order(&s->reversed));
+}
+
+/* If such a Sentinel is also ordered before UNITS_STOP, that unit gives up and lets Redis stop. */
+static void
+note_sentinel_order(json_t *answer, json_t *units)
+{
+	struct names reversed = { 0 };
+	const json_t *unit;
+	const char *name;
+
+	json_object_foreach(units, name, unit) {
+		if (units_runs_sentinel(unit) && units_are_ordered(units, UNITS_SVIPD, name))
+			add_name(&reversed, name);
+	}
+	if (reversed.text[0] != '\0')
+		check_row_add(answer, CHECK_ROW_NOTE, "stop-order",
 		    text_of(
-		        "remove the line that orders it so, such as After=svipd.service or After=multi-user.target; to find it: «systemctl cat svipd %s»; afterwards: «systemctl daemon-reload»; then check again",
-		        s->reversed.text));
+		        "%s: Sentinel starts after svipd, so at a shutdown it stops before the handover, and Redis may, too",
+		        reversed.text),
+		    advise_removing_order(&reversed));
+}
+
+static void
+note_unknown(json_t *answer, const struct names *unknown)
+{
+	bool hands_over = field_true(answer, "handover_on_stop");
+
+	check_row_add(answer, CHECK_ROW_NOTE, "unit-unknown",
+	    text_of(
+	        "%s%s: the unit of this Redis was not examined, because no ExecStart begins with the server and the absolute path of its file. systemd may kill a long load%s",
+	        unknown->text, unknown->cut ? " and others" : "",
+	        hands_over ? ", or stop Redis before the handover at a shutdown" : ""),
+	    text_of(
+	        "by hand, give the unit that starts it TimeoutStartSec=infinity under [Service]%s; afterwards: «systemctl daemon-reload». This note remains even then",
+	        hands_over
+	            ? ", and Before=" UNITS_STOP
+	              " under [Unit]; remove any After=svipd.service or After=multi-user.target from it"
+	            : ""));
+}
+
+static bool
+has_row(const json_t *answer, const char *name)
+{
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "checks"), i, row) {
+		if (field_is(row, "name", name))
+			return true;
+	}
+	return false;
+}
+
+/* Once redis.conf has been rewritten, only the unit still shows where the modules come from. */
+static void
+warn_of_modules(json_t *answer, const struct names *units)
+{
+	if (units->text[0] != '\0' && !has_row(answer, "redis-module"))
+		check_row_add(answer, CHECK_ROW_DEGRADED, "redis-module",
+		    text_of(
+		        "%s: Redis is started with --loadmodule. Once a failover or handover has added that module to the main file, Redis refuses to start",
+		        units->text),
+		    text_of(REDIS_CONF_NEXT, REDIS_CONF_MOVE_MODULES));
 }
 
 void
@@ -164,20 +260,32 @@ check_units(json_t *answer)
 	struct servers s = { 0 };
 
 	find_servers(&s, answer, units);
-	if (has_unit || s.all.text[0] != '\0')
-		check_row_add(answer, CHECK_ROW_NOTE, "systemd",
-		    text_of("examined %s%s%s", has_unit ? UNITS_SVIPD " and " : "",
-		        s.all.text[0] != '\0' ? s.all.text : "no unit of Redis",
-		        s.all.cut ? " and others" : ""),
-		    NULL);
+	if (!has_unit && s.all.text[0] == '\0') { /* systemd may run none of this */
+		json_decref(units);
+		return;
+	}
+	check_row_add(answer, CHECK_ROW_NOTE, "systemd",
+	    text_of("examined %s%s%s%s", has_unit ? UNITS_SVIPD : "",
+	        has_unit && s.all.text[0] != '\0' ? " and " : "", s.all.text,
+	        s.all.cut ? " and others" : ""),
+	    NULL);
+	find_unknown(&s.unknown, json_object_get(answer, "redis_files"), units);
+	find_unknown(&s.unknown, json_object_get(answer, "redis6_files"), units);
+	find_unknown(&s.unknown, json_object_get(answer, "redis_without_file"), units);
+	if (s.unknown.text[0] != '\0')
+		note_unknown(answer, &s.unknown);
+	warn_of_modules(answer, &s.modules);
 	if (has_unit)
 		note_disabled(answer, svipd);
-	if (has_unit && s.need_stop_unit && field_true(answer, "handover_on_stop")) {
+	if (has_unit && (s.need_stop_unit || s.unknown.text[0] != '\0') &&
+	    field_true(answer, "handover_on_stop")) {
 		if (is_idle(stop))
 			note_idle_stop_unit(answer, stop);
 		else
 			note_stop_order(answer, &s);
 	}
+	if (has_unit && field_true(answer, "handover_on_stop"))
+		note_sentinel_order(answer, units);
 	if (s.timed.text[0] != '\0')
 		check_row_add(answer, CHECK_ROW_NOTE, "start-timeout",
 		    text_of(

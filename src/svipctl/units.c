@@ -110,3 +110,29 @@ units_runs_server(const json_t *unit, const char *file)
 
 	return match != NULL && match + strlen(suffix) == strchr(argv, ' ');
 }
+
+bool
+units_has_argument(const json_t *unit, const char *word)
+{
+	return strstr(field_text(unit, "ExecStart", ""), text_of(" %s ", word)) != NULL;
+}
+
+bool
+units_runs_sentinel(const json_t *unit)
+{
+	static const char *const programs[] = { "redis-sentinel", "redis6-sentinel",
+		"valkey-sentinel" };
+	const char *name = field_text(unit, "Id", ""), *start = field_text(unit, "ExecStart", "");
+
+	for (size_t i = 0; i < sizeof(programs) / sizeof(programs[0]); i++) {
+		size_t n = strlen(programs[i]);
+
+		if (strncmp(name, programs[i], n) == 0 &&
+		    (name[n] == '@' || strcmp(name + n, ".service") == 0))
+			return true;
+		if (strstr(start, text_of("/%s ", programs[i])) != NULL ||
+		    units_has_argument(unit, programs[i]))
+			return true;
+	}
+	return strstr(start, "-server ") != NULL && units_has_argument(unit, "--sentinel");
+}

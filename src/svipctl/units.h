@@ -24,4 +24,10 @@ bool units_are_ordered(const json_t *units, const char *first, const char *secon
  */
 bool units_runs_server(const json_t *unit, const char *file);
 
+/* Returns true if the unit has a distribution's name for Sentinel, or its command runs one. */
+bool units_runs_sentinel(const json_t *unit);
+
+/* Returns true if the unit's command has this word. systemd does not show what variables hold. */
+bool units_has_argument(const json_t *unit, const char *word);
+
 #endif
