@@ -529,19 +529,45 @@ list_redis_files(const struct report *r, bool before_7)
 	return files;
 }
 
+/* Adds the numbers of modules by file, and the addresses of the servers that name no file. */
+static json_t *
+put_redis_facts(json_t *answer, const struct report *r)
+{
+	json_t *modules = json_object(), *without_file = json_array();
+
+	CORE_EACH(i, r->core) {
+		const struct setup *setup = &r->snapshot->setup[i];
+
+		if (setup->id != r->slot[i].conf->id || !setup->answered || repeats_redis(r, i))
+			continue;
+		if (setup->config_file[0] == '\0')
+			json_array_append_new(
+			    without_file, json_string(text_host(&r->slot[i].conf->redis)));
+		else if (setup->modules > 0)
+			json_object_set_new(modules,
+			    text_of("%.*s", SET_PATH_MAX, setup->config_file),
+			    json_integer(setup->modules));
+	}
+	json_object_set_new(answer, "redis_modules", modules);
+	json_object_set_new(answer, "redis_without_file", without_file);
+	return answer;
+}
+
 json_t *
 check_json(const struct report *report, json_t *diff, bool diff_runs)
 {
 	const struct selftest *s = &report->snapshot->selftest;
 	struct table t = make_table(report);
+	json_t *answer;
 
 	put_channel(&t, report, diff);
 	put_causes(&t, report);
 	recommended_each(report, add_note, &t);
-	return json_pack("{s:b, s:I, s:s, s:o, s:o, s:o, s:i, s:b}", "running",
+	answer = json_pack("{s:b, s:I, s:s, s:o, s:o, s:o, s:i, s:b}", "running",
 	    s->running || diff_runs || report->snapshot->setup_runs, "age_ms",
 	    (json_int_t)(report->now - s->when), "verdict", words[t.worst], "checks", t.rows,
 	    "redis_files", list_redis_files(report, false), "redis6_files",
 	    list_redis_files(report, true), "pid", (int)report->snapshot->pid, "handover_on_stop",
 	    report->set->handover_on_stop && report->set->n_nodes > 1);
+	return put_redis_facts(answer, report);
 }
