@@ -5,7 +5,8 @@
 
 #include "report.h"
 
-enum { WHY_TEXT_MAX = 1024 };
+/* There is room for a list of Sentinels and their masters, all with the longest host names. */
+enum { WHY_TEXT_MAX = 3072 };
 
 /* The only advice on ending a dry run: in any other order, two hosts may have the VIP. */
 #define WHY_END_DRY_RUN "to end the dry run, follow \"The cutover by hand\" in MIGRATE.md"

@@ -16,7 +16,8 @@
 
 #include "util/text.h"
 
-static char text[128]; /* the reason for the last failure */
+/* The reason for the last failure: a few words and the longest host. */
+static char text[SVIP_TEXT_MAX + 32];
 static enum conn_error code;
 
 enum conn_error
@@ -141,7 +142,7 @@ on_verify(int fine, X509_STORE_CTX *x)
 	X509 *cert = X509_STORE_CTX_get_current_cert(x);
 	const char *whose =
 	    X509_STORE_CTX_get_error_depth(x) == 0 ? "its certificate" : "its CA certificate";
-	char *host;
+	char *host, whole[sizeof(text) + 1];
 	BIO *to;
 
 	if (fine)
@@ -174,8 +175,9 @@ on_verify(int fine, X509_STORE_CTX *x)
 	default:
 		BIO_printf(to, "%s: %s", whose, X509_verify_cert_error_string(error));
 	}
-	n = BIO_read(to, text, sizeof(text) - 1);
-	text[n > 0 ? n : 0] = '\0';
+	n = BIO_read(to, whole, sizeof(whole) - 1);
+	whole[n > 0 ? n : 0] = '\0';
+	text_fit(text, sizeof(text), whole);
 	BIO_free(to);
 	return 0;
 }

@@ -279,7 +279,7 @@ on_failed(int instance, const char *why, bool paused)
 	slot_of(instance)->trigger.failure = !h->lacking    ? FAILURE_OTHER
 	                                     : h->no_offset ? FAILURE_NO_OFFSET
 	                                                    : FAILURE_LACKING;
-	slot_error_set(context_get()->slot[instance].errors->auto_error, why);
+	text_fit(context_get()->slot[instance].errors->auto_error, READINESS_TEXT_MAX, why);
 }
 
 static void

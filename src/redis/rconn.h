@@ -25,7 +25,8 @@ enum {
 	RCONN_QUEUE_MAX = 512,
 	/* The most bytes read in one wake-up, so that a flood cannot starve the event loop. */
 	RCONN_READ_MAX = 16384,
-	RCONN_TEXT_MAX = 128, /* size of an error text, including the NUL */
+	/* The size of an error text, with the NUL: a few words and the longest host. */
+	RCONN_TEXT_MAX = SVIP_TEXT_MAX + 32,
 	/* Callers repeat a denied command this rarely, because each try adds to the ACL LOG. */
 	RCONN_DENIED_MS = 600000,
 };

@@ -160,8 +160,7 @@ refusal(const struct rkeep *k, const struct redisReply *reply, enum conn_error *
 		if (i == s->index || (set->server[i]->lists & s->lists) == 0 ||
 		    strcmp(set->server[i]->id, id) != 0)
 			continue;
-		snprintf(
-		    why, sizeof(why), "it is the same Sentinel as %.64s", set->server[i]->text);
+		snprintf(why, sizeof(why), "it is the same Sentinel as %s", set->server[i]->text);
 		*code = CONN_ERROR_DUPLICATE;
 		return why;
 	}

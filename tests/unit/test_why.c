@@ -11,6 +11,7 @@
 
 #include "diagnosis/why.h"
 #include "report_fixture.h"
+#include "util/text.h"
 
 static const char *
 why(void)
@@ -427,6 +428,22 @@ every_reason_has_a_sentence_in_every_state(void **state)
 
 #define TEST(f) cmocka_unit_test_setup(f, fresh_cluster)
 
+static void
+the_longest_host_names_are_all_given_whole(void **state)
+{
+	becomes(CORE_BACKUP, WHY_SPLIT);
+	for (int s = 0; s < 3; s++) {
+		const char *host = text_of("%063d.%063d.%063d.%059d.", 1, 2, 3, s);
+
+		assert_true(svip_host_parse(text_of("%ss", host), 26379, &set.sentinel[s]));
+		names(s, text_of("%sr", host), 7, false, 100);
+	}
+	for (int s = 0; s < 3; s++) {
+		assert_non_null(strstr(why(), set.sentinel[s].name));
+		assert_non_null(strstr(why(), text_host(&core.master[s][0])));
+	}
+}
+
 int
 main(void)
 {
@@ -452,6 +469,7 @@ main(void)
 		TEST(sentinels_on_one_host_are_told_by_port),
 		TEST(hostile_texts_come_out_as_printable_ascii),
 		TEST(every_reason_has_a_sentence_in_every_state),
+		TEST(the_longest_host_names_are_all_given_whole),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
