@@ -6,11 +6,7 @@
 #include "cause_in.h"
 #include "ipc/node_report.h"
 
-enum {
-	/* Estimated time from s_down until the new master's node holds the VIP. */
-	ELECTION_MS = 2000,
-	REQUEST_LATE_MS = 4000,
-};
+enum { REQUEST_LATE_MS = 4000 };
 
 bool
 cause_master_is_lost(const struct report *r, int instance)
@@ -73,7 +69,7 @@ requested_in(const struct cause *c, enum trigger_kind fault, const struct master
 {
 	const struct settings *set = c->set;
 	const struct trigger *t = &c->slot->trigger;
-	svip_ms left = ELECTION_MS - c->report->now;
+	svip_ms left = TRIGGER_ELECTION_MS - c->report->now;
 
 	if (fault != TRIGGER_NONE && t->expected != TRIGGER_NONE && !forecast_replicas_lack(c))
 		left += t->expected_at + (t->expected == TRIGGER_HOST_DOWN ? set->lease_ms : 0);
@@ -123,7 +119,7 @@ will_step_in(const struct cause *c, const struct master_view *o)
 {
 	const struct trigger *t = &c->slot->trigger;
 
-	return t->expected == TRIGGER_MASTER_DOWN && o->left_ms <= -ELECTION_MS &&
+	return t->expected == TRIGGER_MASTER_DOWN && o->left_ms <= -TRIGGER_ELECTION_MS &&
 	       !tracker_in_sentinel(o) && !forecast_replicas_lack(c) &&
 	       c->report->now - t->expected_at < REQUEST_LATE_MS;
 }
@@ -161,12 +157,12 @@ forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 	if (tracker_is_overdue(&o))
 		return text_of("Sentinel's failover is %s overdue", text_age(-o.left_ms));
 	*blocked = false;
-	left = min_ms(o.left_ms + ELECTION_MS, requested_in(c, fault, &o));
+	left = min_ms(o.left_ms + TRIGGER_ELECTION_MS, requested_in(c, fault, &o));
 	if (tracker_in_sentinel(&o))
 		return "Sentinel is failing over";
-	if (left < ELECTION_MS)
+	if (left < TRIGGER_ELECTION_MS)
 		return "a failover is due, but has not begun";
-	if (left >= o.left_ms + ELECTION_MS)
+	if (left >= o.left_ms + TRIGGER_ELECTION_MS)
 		return text_of("Sentinel fails over in about %lld s", (long long)left / 1000);
 	if (fault == TRIGGER_REDIS_DOWN && forecast_restart_wait_ms(c) > 0)
 		return text_of(

@@ -65,6 +65,8 @@ enum {
 	 * failover needs that long to publish its epoch, and two at once would have two leaders.
 	 */
 	TRIGGER_MARGIN_MS = 2000,
+	/* Estimated time from s_down to the promotion, if Sentinel fails over by itself. */
+	TRIGGER_ELECTION_MS = 2000,
 	/*
 	 * If this node has never seen the VIP held, it allows this long for the other nodes, or its
 	 * own Redis, to start.
@@ -90,6 +92,12 @@ struct trigger_probe {
 };
 
 void trigger_probed(struct trigger_probe *, enum trigger_reach, svip_ms began);
+
+/*
+ * Returns true if a Sentinel with this timeout goes first, so that svipd must leave the failover to
+ * it. The master has been silent for silent_ms, and svipd needs delay_ms more until its request.
+ */
+bool trigger_is_sentinel_first(svip_ms down_after_ms, svip_ms silent_ms, svip_ms delay_ms);
 
 /* The evidence that does not come from the core. */
 struct trigger_facts {

@@ -7,8 +7,6 @@
 enum {
 	/* Sentinel adds up to a ping period and two ticks to down-after-milliseconds. */
 	PING_MS = 1200,
-	/* Estimated time for Sentinel's election and the promotion. */
-	ELECTION_MS = 2000,
 	/*
 	 * Estimated time that auto-failover takes beyond auto-failover-after: the last probe of the
 	 * silent host, and the failover itself.
@@ -36,20 +34,15 @@ may_replace_host(const struct settings *set, bool permitted)
 	return permitted && set->on_quorum_loss != SET_LOSS_HOLD;
 }
 
-/* Returns true if a Sentinel with this timeout would go first while svipd waits so long. */
-static bool
-is_sooner(svip_ms down_after_ms, svip_ms wait_ms)
-{
-	return down_after_ms < wait_ms + TRIGGER_MARGIN_MS;
-}
-
+/* Returns true if most Sentinels would go first while svipd waits so long. */
 static bool
 is_majority_sooner(const struct survey *f, svip_ms wait_ms)
 {
 	int sooner = 0;
 
 	for (const struct survey_sentinel *s = f->sentinel; s < f->sentinel + f->n_sentinels; s++)
-		sooner += s->answered && is_sooner(s->monitor.down_after_ms, wait_ms);
+		sooner +=
+		    s->answered && trigger_is_sentinel_first(s->monitor.down_after_ms, 0, wait_ms);
 	return sooner >= f->majority;
 }
 
@@ -168,8 +161,8 @@ takeover_estimate_ms(const struct takeover_facts *f)
 	const struct settings *set = f->set;
 	svip_ms down = PING_MS + f->down_after_ms, lease = set->lease_ms + set->guard_ms;
 	svip_ms begins = max_ms(down, f->barred_ms);
-	svip_ms alone =
-	    max_ms(begins + ELECTION_MS, down + lease) + f->other_masters * SENTINEL_EACH_MS;
+	svip_ms alone = max_ms(begins + TRIGGER_ELECTION_MS, down + lease) +
+	                f->other_masters * SENTINEL_EACH_MS;
 	svip_ms automatic = estimate_wait_ms(set, &f->delays) + PROMOTION_MS + lease +
 	                    f->other_masters * AUTOMATIC_EACH_MS;
 
@@ -178,7 +171,7 @@ takeover_estimate_ms(const struct takeover_facts *f)
 	if (!may_replace_host(set, f->permitted))
 		return alone;
 	/* svipd lets a Sentinel go first that is about to fail over, until that is overdue. */
-	if (is_sooner(f->down_after_ms, set->auto_failover_after_ms))
+	if (trigger_is_sentinel_first(f->down_after_ms, 0, set->auto_failover_after_ms))
 		return begins > down ? min_ms(alone, automatic + TRACKER_OVERDUE_MS) : alone;
 	return automatic;
 }
