@@ -46,7 +46,7 @@ field_age(const json_t *object, const char *key)
 	return ms < 0 ? "-" : text_age(ms);
 }
 
-static const struct context {
+static const struct state_style {
 	const char *word, *symbol, *sign;
 	enum out_colour colour;
 } states[] = {
@@ -58,10 +58,10 @@ static const struct context {
 	{ NULL, "?", "?", OUT_PLAIN },
 };
 
-static const struct context *
+static const struct state_style *
 state_of(const char *word)
 {
-	const struct context *s = states;
+	const struct state_style *s = states;
 
 	while (s->word != NULL && strcmp(word, s->word) != 0)
 		s++;
@@ -77,7 +77,7 @@ field_state_colour(const char *state)
 const char *
 field_state(const struct out *o, const char *state)
 {
-	const struct context *s = state_of(state);
+	const struct state_style *s = state_of(state);
 
 	return text_of("%s %s", o->symbols ? s->symbol : s->sign, state);
 }
