@@ -19,7 +19,7 @@
 #include "field.h"
 #include "util/text.h"
 
-static char why_none[256]; /* why there is no answer */
+static char why_none[TEXT_MAX]; /* why there is no answer */
 static bool denied;
 static struct ucred svipd; /* the credentials of the process that answered */
 

@@ -74,7 +74,7 @@ cluster(const struct given *g, const char *question, show_answer *show)
 		if (g->json)
 			continue;
 		if (!field_true(said, "ok")) {
-			out_wrap(o, OUT_BAD, text_of("%.60s: ", node),
+			out_wrap(o, OUT_BAD, text_of("%s: ", node),
 			    field_text(n, "error", field_text(said, "message", "no answer")));
 		} else if (history) {
 			show_moves_merge(

@@ -40,7 +40,7 @@ show(const struct out *o, const json_t *node)
 {
 	json_int_t left_out = field_int(node, "left_out", 0);
 	size_t n = json_array_size(json_object_get(node, "differences")) + (size_t)left_out;
-	const char *name = text_of("%.40s: ", field_text(node, "node", "?"));
+	const char *name = text_of("%s: ", field_text(node, "node", "?"));
 	int verdict = judge(node);
 
 	if (verdict == SAME)

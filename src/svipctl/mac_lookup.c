@@ -116,8 +116,8 @@ mac_lookup_mac(const char *mac, const char *interface)
 		mac_lookup_vendor(f, mac, vendor);
 		fclose(f);
 	}
-	whose = vendor[0] != '\0' ? text_of(", %.99s", vendor) : "";
+	whose = vendor[0] != '\0' ? text_of(", %s", vendor) : "";
 	if (port_name(interface, port_number(interface, mac), port))
-		whose = text_of("%s, port %.50s of %.50s", whose, port, interface);
+		whose = text_of("%s, port %s of %s", whose, port, interface);
 	return whose;
 }

@@ -19,6 +19,8 @@ show_answer show_peers;
 show_answer show_members;
 show_answer show_sentinels;
 show_answer show_why;
+/* These show what follows the problems in `status` and in `why`, respectively. */
+show_answer show_overview, show_explanations;
 show_answer show_history; /* state changes and steps */
 /* Shows one event of a stream. */
 show_answer show_event;

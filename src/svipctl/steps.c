@@ -35,7 +35,7 @@ steps_show(json_t *answer)
 		                                                       : OUT_PLAIN;
 
 		out_wrap(out_stdout(), colour,
-		    text_of("%6lld ms  %-15.15s ", field_int(s, "after_ms", 0), step),
+		    text_of("%6lld ms  %-15s ", field_int(s, "after_ms", 0), step),
 		    field_text(s, "text", ""));
 	}
 	fflush(stdout);

@@ -32,7 +32,7 @@ charset_fault(const char *file, const char *text, size_t n)
 	if (from == NULL)
 		return text_of("contains a NUL byte in line %d: is it a text file?", line);
 	return text_of(
-	    "is UTF-16 and has to be UTF-8:  iconv -f %s -t UTF-8 '%.255s' >NEW", from, file);
+	    "is UTF-16 and has to be UTF-8:  iconv -f %s -t UTF-8 '%s' >NEW", from, file);
 }
 
 size_t

@@ -36,7 +36,7 @@ def test_a_move_is_one_timeline_of_all_nodes(cluster, how):
     assert at == sorted(at), move
     said = c.svipctl("h3", "--cluster", "history", "-v")
     assert said.returncode == 0 and "NODE" in said.stdout, said.stdout + said.stderr
-    assert max(map(len, said.stdout.splitlines())) <= 80 and not set("~…") & set(said.stdout), said.stdout
+    assert "INSTANCE" in said.stdout and "EPOCH" in said.stdout and not set("~…") & set(said.stdout), said.stdout
     assert said.stdout.count("failover-begun") == every.count(("h3", "failover-begun")), "what a Sentinel tells is told once"
     lines = [line for line in said.stdout.splitlines() if " released " in line]
     assert lines and c.address("h1") in lines[-1] and " ms" in lines[-1], said.stdout
