@@ -51,7 +51,8 @@ reply_fault_is_refusal(enum reply_fault fault)
 const char *reply_fault_word(enum reply_fault);
 
 enum {
-	REPLY_TEXT_MAX = 256,     /* the size of reply_text()'s result, with the NUL */
+	/* The size of reply_text()'s result, with the NUL: a few words and the longest host. */
+	REPLY_TEXT_MAX = SVIP_TEXT_MAX + 32,
 	REPLY_SENTINELS_MAX = 32, /* Sentinels read from one reply; the rest is ignored */
 };
 
@@ -125,10 +126,10 @@ enum reply_fault reply_error_fault(const struct redisReply *error);
 
 /* The host that a replica follows. */
 struct reply_upstream {
-	uint64_t id;   /* its svip_host_id(); 0: none, or unknown */
-	char text[54]; /* for messages; a long name is shortened */
-	bool numeric;  /* it is an address, not a name */
-	bool linked;   /* the replica is connected to it, and synchronised */
+	uint64_t id;              /* its svip_host_id(); 0: none, or unknown */
+	char text[SVIP_TEXT_MAX]; /* "host:port", for messages */
+	bool numeric;             /* it is an address, not a name */
+	bool linked;              /* the replica is connected to it, and synchronised */
 };
 /* Reads that from a reply to ROLE. */
 struct reply_upstream sentinel_reply_upstream(const struct redisReply *);

@@ -744,6 +744,17 @@ a_server_without_room_for_clients_is_told_apart(void **state)
 	resp_free(r);
 }
 
+static void
+the_master_of_a_replica_is_named_whole(void **state)
+{
+#define LONGEST HOST61 "." HOST61 "." HOST61 "." HOST61 ".abcde"
+	struct redisReply *r = parse("*5\n+slave\n+" LONGEST "\n:65535\n+connected\n:1\n");
+	struct reply_upstream upstream = sentinel_reply_upstream(r);
+
+	assert_string_equal(upstream.text, LONGEST ":65535");
+	resp_free(r);
+}
+
 int
 main(void)
 {
@@ -769,6 +780,7 @@ main(void)
 		cmocka_unit_test(the_age_of_the_role_is_optional),
 		cmocka_unit_test(the_ages_of_a_master_that_died_weeks_ago_are_read),
 		cmocka_unit_test(a_server_without_room_for_clients_is_told_apart),
+		cmocka_unit_test(the_master_of_a_replica_is_named_whole),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
