@@ -14,7 +14,8 @@ enum {
 	CONF_FAULTS_MAX = 50,
 	/* The most messages in one report: errors and warnings together. */
 	CONF_MESSAGES_MAX = 100,
-	CONF_TEXT_MAX = 400, /* size of one message, including the NUL */
+	/* The size of one message, with the NUL. It may quote three of the longest values. */
+	CONF_TEXT_MAX = 1024,
 };
 
 enum conf_kind {

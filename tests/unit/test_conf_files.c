@@ -593,6 +593,20 @@ a_file_that_only_root_can_read_is_warned_of(void **state)
 	assert_told("svipd.conf: warning: can't be read by svipd's own user");
 }
 
+static void
+advice_about_a_long_path_names_it_whole(void **state)
+{
+	char name[201] = "", text[1024];
+
+	if (geteuid() != 0)
+		LEAVE_OUT_FOR_PRIVILEGE("root");
+	memset(name, 'p', sizeof(name) - 1);
+	write_text(name, "secret\n", 0600);
+	snprintf(text, sizeof(text), "redis-password-file = \"/DIR/%s\"\n" BASE_TEXT, name);
+	settings_free(load_ok(text));
+	assert_told(strcat(strcpy(text, " "), temp_path(name)));
+}
+
 /* ---- rubbish ---- */
 
 static void
@@ -727,6 +741,7 @@ main(void)
 		cmocka_unit_test(fifty_faults_are_told_in_order_and_then_the_parser_stops),
 		cmocka_unit_test(warnings_leave_room_for_the_fault),
 		cmocka_unit_test(a_file_that_only_root_can_read_is_warned_of),
+		cmocka_unit_test(advice_about_a_long_path_names_it_whole),
 		cmocka_unit_test(a_file_that_is_cut_off_anywhere_is_refused),
 		cmocka_unit_test(random_mutations_end_in_settings_or_in_a_report),
 	};
