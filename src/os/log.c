@@ -9,6 +9,7 @@
 
 #include "clock.h"
 #include "log_sink.h"
+#include "util/text.h"
 
 static struct {
 	enum set_loglevel level;
@@ -71,7 +72,7 @@ tell_lost(void)
 void
 log_fields(enum set_loglevel level, const struct log_field *field, int n, const char *fmt, ...)
 {
-	char line[LOG_SINK_LINE_MAX];
+	char line[LOG_SINK_LINE_MAX + 1]; /* one byte more shows text_fit() that it is too long */
 	va_list ap;
 
 	if (level > out.level)
@@ -79,6 +80,7 @@ log_fields(enum set_loglevel level, const struct log_field *field, int n, const 
 	va_start(ap, fmt);
 	vsnprintf(line, sizeof(line), fmt, ap);
 	va_end(ap);
+	text_fit(line, LOG_SINK_LINE_MAX, line);
 	for (char *p = line; (p = strchr(p, '\n')) != NULL;)
 		*p = ' ';
 	if (!tell_lost() || !log_sink_put(LOG_ERR + (int)level, words[level], line, field, n))
@@ -106,7 +108,7 @@ log_allowed(struct log_limit *l, svip_ms every)
 void
 log_seldom_as(enum set_loglevel level, struct log_limit *l, svip_ms every, const char *fmt, ...)
 {
-	char line[LOG_SINK_LINE_MAX];
+	char line[LOG_SINK_LINE_MAX + 1]; /* as in log_fields() */
 	unsigned held = l->held_back;
 	va_list ap;
 

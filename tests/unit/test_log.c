@@ -250,6 +250,19 @@ levels_have_words(void **state)
 	assert_int_equal(level, SET_LOG_DEBUG);
 }
 
+static void
+a_line_that_is_too_long_ends_after_a_whole_word_and_says_so(void **state)
+{
+	int fd = reader();
+
+	log_sink_open(LOG_SINK_SYSLOG, path);
+	log_warning("%0*d 192.168.100.11", LOG_SINK_LINE_MAX - 15, 7);
+	assert_string_equal(strrchr(next(fd), '0'), "07...");
+	log_warning("%0*d 192.168.100.11", LOG_SINK_LINE_MAX - 16, 7);
+	assert_string_equal(strrchr(next(fd), ' '), " 192.168.100.11");
+	close(fd);
+}
+
 int
 main(void)
 {
@@ -263,6 +276,7 @@ main(void)
 		cmocka_unit_test(stderr_is_the_journals_when_it_says_so),
 		cmocka_unit_test(what_lasts_is_said_ever_more_seldom),
 		cmocka_unit_test(levels_have_words),
+		TEST(a_line_that_is_too_long_ends_after_a_whole_word_and_says_so),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
