@@ -52,6 +52,7 @@ dist_role_tasks_DATA = \
 	%D%/ansible/roles/svipd/tasks/ready.yml \
 	%D%/ansible/roles/svipd/tasks/remove.yml \
 	%D%/ansible/roles/svipd/tasks/rollback.yml \
+	%D%/ansible/roles/svipd/tasks/running.yml \
 	%D%/ansible/roles/svipd/tasks/survey.yml
 role_templatesdir = $(examplesdir)/ansible/roles/svipd/templates
 dist_role_templates_DATA = \

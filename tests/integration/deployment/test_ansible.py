@@ -79,6 +79,23 @@ def test_install_upgrade_reconfigure_reboot_and_remove(make_cluster, record):
     removed(c, hosts, ansible, record)
 
 
+def keep_starting(host, unit):
+    """Restarts a unit, which systemd then calls "activating" although its program works."""
+    write(host.path(f"/etc/systemd/system/{unit}.service.d/slow.conf"),
+          "[Service]\nExecStartPost=/bin/sleep infinity\nTimeoutStartSec=infinity\n")
+    host.sh(f"systemctl daemon-reload; systemctl --no-block restart {unit}")
+    netns.eventually(lambda: "start-post" in host.sh(f"systemctl show -p SubState {unit}"), f"{unit} is starting", patience=60)
+
+
+def test_the_removal_keeps_the_vip_of_an_svipd_that_is_still_starting(make_cluster, record):
+    c, hosts = debians(make_cluster)
+    ansible = c.add(Ansible(c, hosts, built("deb/svipd_*.deb")))
+    ansible.play("install.yml")
+    c.wait_holder("h1")
+    keep_starting(hosts["h1"], "svipd")
+    removed(c, hosts, ansible, record)
+
+
 def test_rpm_package_and_a_forgotten_password(make_cluster, record):
     """With Debian's dnf. A package without files tells it that the libraries are there."""
     package = built("rpm/RPMS/*/svipd-[0-9]*.rpm")

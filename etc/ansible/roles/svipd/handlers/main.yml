@@ -3,7 +3,7 @@
 - name: Reload svipd
   ansible.builtin.shell: |
     runuser -u svipd -- svipd -t || exit 1
-    systemctl -q is-active svipd || exit 0
+    case $(systemctl is-active svipd) in inactive | failed | deactivating) exit 0 ;; esac
     svipctl reload || systemctl restart svipd
   changed_when: true
   throttle: 1

@@ -6,11 +6,7 @@
     quiet: true
 
 - name: Find out whether svipd is running
-  ansible.builtin.command: systemctl is-active svipd # noqa: command-instead-of-module
-  register: svipd_before
-  check_mode: false
-  changed_when: false
-  failed_when: false
+  ansible.builtin.import_tasks: running.yml
 
 - name: Copy the package
   ansible.builtin.copy:

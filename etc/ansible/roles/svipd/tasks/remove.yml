@@ -7,11 +7,7 @@
     quiet: true
 
 - name: Find out whether svipd is running
-  ansible.builtin.command: systemctl is-active svipd # noqa: command-instead-of-module
-  register: svipd_before
-  check_mode: false
-  changed_when: false
-  failed_when: false
+  ansible.builtin.import_tasks: running.yml
 
 - name: Stop svipd
   when: svipd_before.rc == 0

@@ -1,4 +1,7 @@
 ---
+- name: Let a starting svipd come up
+  ansible.builtin.import_tasks: running.yml
+
 # vars/main.yml derives the facts from this result.
 - name: Read the state of svipd and keepalived
   ansible.builtin.script: keepalived-switch show {{ svipd_keepalived_conf | quote }}
