@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""What the manual says about the place of svipd's ACL user, and about multicast."""
+"""What the manual says about the place of svipd's ACL user and about multicast, and where its blocks stop."""
 
 import re
+import subprocess
+import textwrap
 
 import netns
 import pytest
@@ -58,3 +60,79 @@ def test_the_manual_names_the_multicast_group_that_svipd_joins(make_cluster, fam
     c = make_cluster(hosts=2, family=family, start=False, probe=False)
     c.start_svipd("h1")
     eventually(lambda: group in netns.run(c.hosts["h1"].ns, "ip", "maddr", "show", "dev", "eth0").split(), f"svipd has joined {group}")
+
+
+# Nothing is executed under these definitions. Each command only logs itself, and fails if it is the chosen one, or if
+# the command before it in a pipeline has failed.
+PRETEND = r"""
+PATH=/nonexistent HISTFILE= R=redis NEW=10.0.0.14 DIR=metrics
+pretend() {
+    local input= IFS=' '
+    if test -p /dev/stdin; then builtin read -r input || :; fi
+    builtin echo "$*" >>"$LOG"
+    mapfile -t logged <"$LOG"
+    local line count=0
+    for line in "${logged[@]}"; do if test "$line" = "$*"; then count=$((count + 1)); fi; done
+    if test "$input" = failed || test "$count $*" = "$FAILING"; then builtin echo failed; return 1; fi
+    builtin echo done
+}
+command_not_found_handle() { pretend "$@"; }
+cd() { pretend cd "$@"; }
+read() { pretend read "$@" && declare -g "${@: -1}=typed"; }
+[() { pretend [ "$@"; }
+date() { :; }
+"""
+# These change nothing, so they may follow a failure.
+HARMLESS = r"svipctl members|podman exec svipd svipctl wait-ready|jq .*"
+# Each line of these blocks is an alternative to the others.
+ALTERNATIVES = "./bootstrap demo", "ufw allow"
+
+
+def command_blocks():
+    """The blocks for a shell in the whole manual. Each numbered step of the README is one, as the hosts differ."""
+    for page in REPO / "README.md", *sorted(REPO.glob("doc/*.md")):
+        for language, block in re.findall(r"^ *```(\w*)\n(.*?)^ *```", page.read_text(), re.S | re.M):
+            block = textwrap.dedent(block)
+            is_for_shell = language == "sh" or not language and re.match(r"# 1\.|\./|svip(d|ctl) |system|apt", block)
+            if is_for_shell and not block.startswith(("#!", *ALTERNATIVES)):
+                yield from ((page.name, step) for step in re.split(r"^# \d\. .*\n", block, flags=re.M) if step)
+
+
+def paste(directory, block, failing=""):
+    """Pastes a block into an interactive shell in which one command fails. Returns the commands that were run."""
+    log, keys = directory / "log", directory / "keys"
+    log.write_text("")
+    keys.write_text(PRETEND + block)
+    with keys.open() as stdin:
+        done = subprocess.run(["/bin/bash", "--norc", "--noediting", "-i"], stdin=stdin, capture_output=True, text=True,
+                              env={"LOG": str(log), "FAILING": failing}, cwd=directory, start_new_session=True,
+                              timeout=60)
+    assert not re.search("syntax error|unbound variable|event not found", done.stderr), block + done.stderr
+    return log.read_text().splitlines()
+
+
+def steps_after_a_failure(directory, block):
+    """Lets each command of a block fail in turn, and yields it with the first that should not have followed it."""
+    block = re.sub(r"(?<= )>>?[/$\w]\S*?(?=\)?\s)", ">/dev/null", block)
+    block = re.sub(r"(?<!\S)\./bootstrap", "bootstrap", block)
+    block = re.sub(r"(while|until) .*; do sleep 1; done", ":", block)  # A failed condition is no error.
+    for variant in {re.sub(r"\bif .*?; then", f"if {answer}; then", block) for answer in ("true", "false")}:
+        commands = paste(directory, variant)
+        for n, command in enumerate(commands):
+            run = paste(directory, variant, f"{commands[:n + 1].count(command)} {command}")
+            assert run[:n + 1] == commands[:n + 1]
+            later = run[n + 1:]
+            piped = re.findall(r"(?<!\|)\|\s+(\S+)", variant.replace("$R", "redis"))
+            while later and later[0].split()[0] in piped:
+                later.pop(0)
+            yield from [(command, step) for step in later if not re.fullmatch(HARMLESS, step)][:1]
+
+
+@pytest.mark.ci
+def test_no_pasted_block_goes_on_after_a_failed_command(tmp_path):
+    blocks = list(command_blocks())
+    assert {"README.md", "DEPLOY.md", "RUNBOOK.md"} <= {page for page, _ in blocks}
+    assert list(steps_after_a_failure(tmp_path, "svipctl wait-ready\nreboot\n")) == [("svipctl wait-ready", "reboot")]
+    found = [f"{page}: after `{failed}` has failed, `{step}` runs"
+             for page, block in blocks for failed, step in steps_after_a_failure(tmp_path, block)]
+    assert not found, "\n".join(found)

@@ -5,7 +5,6 @@ import os
 import pty
 import re
 import select
-import shlex
 import shutil
 import subprocess
 import time
@@ -20,28 +19,41 @@ from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, built, debians, needs_sys
 pytestmark = [pytest.mark.soak, needs_systemd]
 
 SSH = '#!/bin/sh\nhost=$1; shift; echo "$* <input" >"/root/$host.command"; cat >"/root/$host.input"\n'  # the test delivers these
+PASSWORDS = {"Redis": REDIS_PASSWORD, "Sentinel": SENTINEL_PASSWORD}
 
 
 def here(text):
     return text.replace("10.0.0.", "10.77.0.")
 
 
-def at_a_terminal(host, line, prompt, answer):
-    """Runs a command in bash, and types a password once the prompt is there. The terminal must not show it."""
+def at_a_terminal(host, block, *prompts, passwords=PASSWORDS, status=0):
+    """Pastes a block into an interactive bash, and types each password once its prompt is there. The terminal must not
+    show them. Returns what it has shown."""
     ours, its = pty.openpty()
     shown = b""
 
-    def prompted():
+    def shows(pattern):
         nonlocal shown
-        shown += os.read(ours, 4096) if select.select([ours], [], [], 0)[0] else b""
-        return prompt.encode() in shown
-    with subprocess.Popen(host.shell(f"bash -ec {shlex.quote(line)}"), stdin=its, stdout=its, stderr=its, start_new_session=True) as process:
+        while select.select([ours], [], [], 0)[0]:
+            shown += os.read(ours, 4096)
+        return re.search(pattern.encode(), shown[seen:])
+
+    def waits_for(pattern):
+        return eventually(lambda: shows(pattern), lambda: f"{pattern} in: {shown.decode()}", patience=300, every=0.1)
+    bash = "exec env -u R TERM=xterm PS1='ready> ' setsid -wc bash --norc -i"
+    with subprocess.Popen(host.shell(bash), stdin=its, stdout=its, stderr=its) as process:
         try:
-            eventually(prompted, lambda: f"{line} prompts: {shown}")
-            os.write(ours, answer.encode() + b"\n")
-            assert process.wait(30) == 0, line
-            prompted()
-            assert answer.encode() not in shown, shown
+            seen = 0
+            seen += waits_for("ready> ").end()
+            os.write(ours, f"\033[200~{block.strip()}\necho status $?\033[201~\n".encode())  # as terminals paste
+            for what in prompts:
+                seen += waits_for(f"(?<!')Password of {what}.*: ").end()
+                os.write(ours, passwords[what].encode() + b"\n")
+            assert int(waits_for(r"status (\d+)\s")[1]) == status, shown.decode()
+            assert not any(password and password.encode() in shown for password in passwords.values()), shown
+            os.write(ours, b"exit\n")
+            process.wait(30)
+            return shown.decode()
         finally:
             process.kill()
             os.close(ours)
@@ -57,13 +69,7 @@ def follow_the_readme(c, hosts, package):
         shutil.copy(built(package), host.path("/root"))
         host.sh(install)
         host.sh("cd /usr/share/doc/svipd; ls alerts.yml grafana.json svip.lua RUNBOOK.md /etc/needrestart/conf.d/svipd.conf")
-    for line in generate.strip().splitlines():
-        if "config generate" in line or "sentinel.password" in line:
-            at_a_terminal(first, line, "Password of Sentinel", SENTINEL_PASSWORD)
-        elif "redis.password" in line:
-            at_a_terminal(first, line, "Password of Redis", REDIS_PASSWORD)
-        else:
-            first.sh(line)
+    at_a_terminal(first, generate, "Sentinel", "Redis", "Sentinel")
     write(first.path("/usr/local/bin/ssh"), SSH, mode=0o755)
     first.sh(copy)
     for name in ("h2", "h3"):
