@@ -44,6 +44,15 @@ def write(path, text, uid=0, gid=0, mode=0o644):
         os.chown(each, uid, gid)
 
 
+def add_missing_libraries(system: Path, usr: Path) -> None:
+    """Copies into `usr` those libraries of this machine that svipd needs, and that another Debian lacks."""
+    needed = subprocess.check_output(["ldd", program("svipd"), program("svipctl")], text=True)
+    for library in set(re.findall(r"=> (?:/usr)?/(lib\S+)", needed)):
+        if not (system / "usr" / library).exists():
+            (usr / library).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(Path("/usr", library), usr / library)
+
+
 class Server(Machine):
     """A host with Redis, Sentinel and svipd. When it has shut down, its link goes down and it boots again.
 
@@ -85,11 +94,7 @@ class Server(Machine):
                              ("libexec/svipd/stop-or-leave", REPO / "etc/stop-or-leave")):
             (prefix / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(source, prefix / name)
-        needed = subprocess.run(["ldd", program("svipd"), program("svipctl")], capture_output=True, text=True, check=True).stdout
-        for library in set(re.findall(r"=> (?:/usr)?/(lib\S+)", needed)):
-            if not (self.system / "usr" / library).exists():
-                (self.usr / library).parent.mkdir(parents=True, exist_ok=True)
-                shutil.copy(Path("/usr", library), self.usr / library)
+        add_missing_libraries(self.system, self.usr)
         for file, line in (("passwd", f"svipd:x:{UID}:{UID}::/:/usr/sbin/nologin\n"), ("group", f"svipd:x:{UID}:\n")):
             path = self.root / "etc" / file
             path.write_text(re.sub("^svipd:.*\n", "", path.read_text(), flags=re.M) + line)
@@ -132,6 +137,10 @@ class Server(Machine):
     def path(self, path):
         """A file of the running host."""
         return Path(f"/proc/{self.init_pid()}/root{path}")
+
+    def core_limit(self) -> str:
+        """The soft limit of the running Redis."""
+        return self.sh("grep 'core file' /proc/$(systemctl show -P MainPID $R-server)/limits").split()[4]
 
     def reboot(self):
         boots = self.boots
@@ -181,9 +190,7 @@ class Debian(Server):
         self.root, self.group = self.dir / "root", cgroups() / (c.prefix + name)
         for directory in (self.root / "var/log/journal", self.dir / "work", self.dir / "merged"):
             directory.mkdir(parents=True)
-        owner = (self.base / "var/lib/redis").stat()
-        self._install_redis((owner.st_uid, owner.st_gid), f"requirepass {REDIS_PASSWORD}\nmasterauth {REDIS_PASSWORD}\n",
-                            f"sentinel auth-pass mymaster {REDIS_PASSWORD}\nrequirepass {SENTINEL_PASSWORD}\n")
+        self._configure_redis()
         write(self.root / "etc/machine-id", os.urandom(16).hex() + "\n")
         # Whiteouts: these are installed, but not enabled.
         for unit in ("multi-user.target.wants/keepalived.service", "default.target.wants/podman-restart.service",
@@ -193,6 +200,11 @@ class Debian(Server):
             path.parent.mkdir(parents=True, exist_ok=True)
             os.mknod(path, stat.S_IFCHR, 0)
         self._power_on("default.target", "--capability=CAP_NET_ADMIN,CAP_NET_RAW", "--resolv-conf=off", "--link-journal=no", *options)
+
+    def _configure_redis(self):
+        owner = (self.base / "var/lib/redis").stat()
+        self._install_redis((owner.st_uid, owner.st_gid), f"requirepass {REDIS_PASSWORD}\nmasterauth {REDIS_PASSWORD}\n",
+                            f"sentinel auth-pass mymaster {REDIS_PASSWORD}\nrequirepass {SENTINEL_PASSWORD}\n")
 
     def _nspawn(self):
         mount = f"mount -t overlay -o lowerdir={self.base},upperdir={self.root},workdir={self.dir}/work overlay {self.dir}/merged"
@@ -206,6 +218,42 @@ class Debian(Server):
             key_file='"/etc/svipd/key"', user=None, group=None, lease=None, log_level=None, auto_failover="on", **passwords))
         self.sh(f"cd /etc/svipd; umask 077; echo {self.c.key} >key; echo {REDIS_PASSWORD} >redis.password;"
                 f"echo {SENTINEL_PASSWORD} >sentinel.password")
+
+
+class Bare(Debian):
+    """A Debian without Redis: this release, or Debian 13 for Valkey. Its apt offers the packages from a directory."""
+
+    def __init__(self, c: Cluster, name: str, product: str) -> None:
+        self.product = product
+        super().__init__(c, name, system="soak/host" if product == "redis" else "soak/valkey")
+        for part in "tools", "server", "sentinel":
+            self._repack(f"{product}-{part}")
+        self.sh("""
+            rm -f /etc/apt/sources.list.d/* /etc/apt/apt.conf.d/99needrestart
+            echo 'deb [trusted=yes] copy:/srv ./' >/etc/apt/sources.list
+            apt-get purge -y $R-tools
+            cd /srv
+            for deb in *.deb; do
+                dpkg-deb -f $deb; echo Filename: ./$deb; stat -c 'Size: %s' $deb
+                echo SHA256: $(sha256sum $deb | cut -c-64); echo
+            done >Packages""", timeout=300)
+
+    def _configure_redis(self) -> None:
+        """The packages' own files stay."""
+
+    def _repack(self, package: str) -> None:
+        """Makes a package from its files in the system, where it has never run, because no mirror is in reach."""
+        script = f"""
+            mkdir -p DEBIAN
+            dpkg-query --root={self.base} -s {package} | sed '/^Status:/d; /^Conffiles:/d; /^ \\//d' >DEBIAN/control
+            for file in {self.base}/var/lib/dpkg/info/{package}.*; do cp -p $file DEBIAN/${{file##*.}}; done
+            sed 's|^/||; /^lib$/d' DEBIAN/list |  # /lib is a link
+                tar -C {self.base} --no-recursion --ignore-failed-read -cT - | tar -x
+            rm DEBIAN/list
+            dpkg-deb --root-owner-group -Znone -b . {self.dir}/{package}.deb"""
+        (self.dir / package).mkdir()
+        subprocess.run(["sh", "-ec", script], cwd=self.dir / package, check=True)
+        shutil.move(self.dir / f"{package}.deb", self.path("/srv"))
 
 
 def debians(make_cluster, options=lambda c, name: (), system="soak/host", **cluster):

@@ -113,7 +113,7 @@ def paste(directory, block, failing=""):
 
 def steps_after_a_failure(directory, block):
     """Lets each command of a block fail in turn, and yields it with the first that should not have followed it."""
-    block = re.sub(r"(?<= )>>?[/$\w]\S*?(?=\)?\s)", ">/dev/null", block)
+    block = re.sub(r"(?<= )>>?[/$\w][^\s;)]*", ">/dev/null", block)
     block = re.sub(r"(?<!\S)\./bootstrap", "bootstrap", block)
     block = re.sub(r"(while|until) .*; do sleep 1; done", ":", block)  # A failed condition is no error.
     for variant in {re.sub(r"\bif .*?; then", f"if {answer}; then", block) for answer in ("true", "false")}:

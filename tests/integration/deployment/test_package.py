@@ -5,6 +5,7 @@ import os
 import pty
 import re
 import select
+import shlex
 import shutil
 import subprocess
 import time
@@ -14,7 +15,8 @@ from automatic import call, info
 from check_notes import cure, notes
 from cluster import REPO
 from netns import eventually, now
-from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, built, debians, needs_systemd, recipes, write
+from servers import (REDIS_PASSWORD, SENTINEL_PASSWORD, Bare, Protected, add_missing_libraries, built, debians,
+                     needs_systemd, recipes, write)
 
 pytestmark = [pytest.mark.soak, needs_systemd]
 
@@ -60,16 +62,16 @@ def at_a_terminal(host, block, *prompts, passwords=PASSWORDS, status=0):
             os.close(its)
 
 
-def follow_the_readme(c, hosts, package):
-    """Steps 1 to 5; returns the command of step 6."""
+def follow_the_readme(c, hosts, package, passwords=PASSWORDS):
+    """Steps 1 to 5; returns the command of step 6. `package` is a file, or a pattern in the build directory."""
     block = re.search(r"^```\n(# 1\. on every host.*?)^```", (REPO / "README.md").read_text(), re.S | re.M)[1]
     install, generate, copy, start, look, handover = re.split(r"^# \d\. .*\n", here(block), flags=re.M)[1:]
     first = hosts["h1"]
     for host in hosts.values():
-        shutil.copy(built(package), host.path("/root"))
+        shutil.copy(built(package) if isinstance(package, str) else package, host.path("/root"))
         host.sh(install)
         host.sh("cd /usr/share/doc/svipd; ls alerts.yml grafana.json svip.lua RUNBOOK.md /etc/needrestart/conf.d/svipd.conf")
-    at_a_terminal(first, generate, "Sentinel", "Redis", "Sentinel")
+    at_a_terminal(first, generate, "Sentinel", "Redis", "Sentinel", passwords=passwords)
     write(first.path("/usr/local/bin/ssh"), SSH, mode=0o755)
     first.sh(copy)
     for name in ("h2", "h3"):
@@ -198,9 +200,76 @@ def test_a_cluster_that_has_followed_the_checklist_gets_no_note(make_cluster):
         cure(host, notes(host))
         host.sh(f"export REDISCLI_AUTH={REDIS_PASSWORD}\n" + recipes("OPERATE.md", "Turn on the append-only file")[0])
         host.sh(*recipes("OPERATE.md", "Keep the system from restarting Redis"))
+        host.sh(*recipes("OPERATE.md", "Make a crash short"))
+        restart = recipes("OPERATE.md", "Restart Redis everywhere")[0]
+        host.sh(f"export REDISCLI_AUTH={REDIS_PASSWORD}\n{restart}", timeout=400)
     for host in hosts.values():
         host.sh("svipctl wait-ready")
-        assert notes(host) == []
+        assert notes(host) == [] and host.core_limit() == "1"
+
+
+def package_for(system, directory):
+    """This release's package, with the libraries that another Debian lacks in place of its dependencies."""
+    package = built("deb/svipd_*.deb")
+    subprocess.run(["dpkg-deb", "-R", package, directory / "unpacked"], check=True)
+    subprocess.run(["sed", "-i", "/^Depends:/d", directory / "unpacked/DEBIAN/control"], check=True)
+    add_missing_libraries(system, directory / "unpacked/usr")
+    subprocess.run(["dpkg-deb", "-Znone", "-b", directory / "unpacked", directory / package.name], check=True)
+    return directory / package.name
+
+
+@pytest.mark.parametrize("product", ["redis", "valkey"])
+def test_bare_hosts_that_have_followed_the_manual_get_no_note(make_cluster, product):
+    c = make_cluster(kind=Protected, start=False)
+    hosts = {name: c.add(Bare(c, name, product)) for name in c.nodes}
+    h1, h2, h3 = hosts.values()
+    setup, look = map(here, recipes("DEPLOY.md", "Redis and Sentinel on bare hosts"))
+    setup = setup.replace("R=redis", f"R={product}")
+    passwords = {"Redis": "it's $HOME `and` #1!", "Sentinel": "a%s & b"}
+
+    def set_up(host, status=0, **mistyped):
+        return at_a_terminal(host, setup, "Redis", "Sentinel", passwords=passwords | mistyped, status=status)
+    for unusable in "", 'a"b':
+        assert "\nuse no empty password" in set_up(h1, status=1, Redis=unusable)
+    assert h1.sh("command -v $R-server || :") == ""
+    set_up(h1)
+    set_up(h2)
+    set_up(h3, Redis="mistyped")
+    h3.sh("apt-get purge -y $R-tools")
+    set_up(h3)
+    ask = f"echo {shlex.quote(passwords['Sentinel'])} | {look}"
+    eventually(lambda: h1.sh(ask).rstrip().endswith("slaves=2,sentinels=3"), lambda: h1.sh(ask), every=1, patience=60)
+
+    package = "deb/svipd_*.deb" if product == "redis" else package_for(h1.base, c.dir)
+    handover = follow_the_readme(c, hosts, package, passwords)
+    for host in hosts.values():
+        host.sh("svipctl wait-ready")
+        assert notes(host) == [] and host.core_limit() == "1"
+        assert "NOAUTH" in host.sh("$R-cli PING") and "NOAUTH" in host.sh("$R-cli -p 26379 PING")
+    assert c.holders() == {"h1"}
+    h3.sh(handover)
+    eventually(lambda: c.holders() in ({"h2"}, {"h3"}), "the VIP has moved")
+
+    state = "systemctl show -p MainPID $R-server $R-sentinel; grep -E '^(requirepass|sentinel mon)' /etc/$R/*.conf"
+    h1.sh("svipctl wait-ready")
+    before = h1.sh(state)
+    assert "\nRedis is down, or has data or a password" in set_up(h1, status=1, Redis="another")
+    assert h1.sh(state) == before
+
+
+def test_a_rolling_reboot_hands_over_and_is_refused_while_another_host_is_missing(make_cluster):
+    c, hosts = debians(make_cluster)
+    follow_the_readme(c, hosts, "deb/svipd_*.deb")
+    h1, block = hosts["h1"], recipes("DEPLOY.md", "Rolling reboots")[0]
+    hosts["h3"].sh("systemctl stop svipd redis-sentinel redis-server")
+    eventually(lambda: c.svipctl("h1", "wait-ready", "1").returncode != 0, "h1 misses h3", patience=60)
+    at_a_terminal(h1, block.replace("300", "3"), status=1)
+    assert (h1.boots, c.holders(), c.epoch()) == (1, {"h1"}, 0)
+    hosts["h3"].sh("systemctl start svipd redis-sentinel redis-server")
+    subprocess.run(h1.shell(block), timeout=400)  # The reboot may end the shell.
+    eventually(lambda: h1.boots == 2 and c.status("h1"), "h1 is back", every=0.5, patience=180)
+    h1.sh("svipctl wait-ready 300", timeout=320)
+    assert c.holders() in ({"h2"}, {"h3"}) and c.epoch() == 1
 
 
 def test_the_package_orders_the_shutdown_of_debians_templates(make_cluster):

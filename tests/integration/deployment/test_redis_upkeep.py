@@ -138,6 +138,7 @@ def test_an_upgrade_costs_one_handover_and_leaves_no_host_with_other_data(make_c
 def test_restarts_and_stops_of_everything_keep_the_data(make_cluster, product):
     c, *hosts = begin(make_cluster, product, SAFE)
     written, master = [], hosts[0]
+    hosts[0].repeats("Make a crash short")
     for turn in 1, 2:
         written += fill(c, master.name, f"turn {turn} ")
         for host in sorted(hosts, key=lambda host: host is master):
@@ -153,6 +154,7 @@ def test_restarts_and_stops_of_everything_keep_the_data(make_cluster, product):
             host.sh("systemctl start $R-server $R-sentinel svipd")
         master.type("svipctl wait-ready 300")
         assert (served(c, *written), c.epoch()) == (holder, turn)
+    assert hosts[0].core_limit() == "1"
 
 
 @on_hosts
