@@ -4,15 +4,16 @@
 Both begin with the master on A, replicas on B and C, and the keys 1 to 1000 in memory and in each snapshot. No svipd runs.
 """
 
+import contextlib
 import os
 import re
 import signal
 import subprocess
-import threading
 import time
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
-from cluster import SENTINEL_PORT, program, server, server_version
+from cluster import SENTINEL_PORT, Cluster, program, server, server_version
 from resp import Resp, RespError, encode, pairs
 
 HOSTS = {"A": "h1", "B": "h2", "C": "h3"}
@@ -53,12 +54,12 @@ class Servers:
     def see(self, what, value):
         self.transcript.append(re.sub(r"10\.\d+\.0\.1([1-3])", lambda m: "ABC"[int(m[1]) - 1], f"{what}: {value}"))
 
-    def call(self, host, commands, timeout=10):
+    def call(self, host, commands, timeout=PATIENCE):
         """Sends commands, with ";" between them, to the host's Redis or Sentinel. Returns their replies."""
         port = SENTINEL_PORT if commands.startswith(("SENTINEL", "INFO sentinel")) else 6379
         return self._call(host, port, commands.format(**{h: self.address(h) for h in HOSTS}), timeout)
 
-    def see_call(self, host, commands, timeout=10):
+    def see_call(self, host, commands, timeout=PATIENCE):
         self.see(f"{host} {commands}", self.call(host, commands, timeout))
 
     def info(self, host, command="INFO"):
@@ -158,6 +159,14 @@ class Fakes(Servers):
     def sleep(self, seconds):
         self.do("run", "A", seconds * 1000)
 
+    # The fakes' clock stands still between two steps, so no phase needs to be prolonged.
+
+    def slow_keys(self, host: str) -> contextlib.nullcontext:
+        return contextlib.nullcontext()
+
+    def postpone_sync(self, master: str) -> contextlib.nullcontext:
+        return contextlib.nullcontext()
+
 
 class RealServers(Servers):
     """A Cluster that has not been started, with the preload baddisk. It has a method for each verb that a sequence uses."""
@@ -200,6 +209,22 @@ class RealServers(Servers):
 
     def sleep(self, seconds):
         time.sleep(seconds)
+
+    @contextlib.contextmanager
+    def slow_keys(self, host: str) -> Iterator[None]:
+        """Keeps a load, a save or a transfer that has been given a duration from ending before the block does."""
+        mark = self.c.hosts[HOSTS[host]].dir / "slow"
+        mark.touch()
+        yield
+        mark.unlink()
+
+    @contextlib.contextmanager
+    def postpone_sync(self, master: str) -> Iterator[None]:
+        """Keeps the master from beginning a full resynchronisation before the block ends."""
+        setting, delay = self._redis(HOSTS[master], "CONFIG", "GET", "repl-diskless-sync-delay")
+        self._redis(HOSTS[master], "CONFIG", "SET", setting, 3600)
+        yield
+        self._redis(HOSTS[master], "CONFIG", "SET", setting, delay)
 
     def do(self, verb, host, number=0):
         getattr(self, "_" + verb)(HOSTS[host], number)
@@ -282,9 +307,8 @@ class RealServers(Servers):
         self._redis(name, "FLUSHALL")
 
     def _stall_disk(self, name, ms):
-        mark = self.c.hosts[name].dir / "stalled"
-        mark.touch()
-        threading.Timer(ms / 1000, mark.unlink, kwargs={"missing_ok": True}).start()
+        """The time counts from the next fsync(), however late the sequence causes that."""
+        (self.c.hosts[name].dir / "stalled").write_text(str(ms))
 
     def _fill_disk(self, name, full):
         mark = self.c.hosts[name].dir / "full"
@@ -295,3 +319,24 @@ class RealServers(Servers):
 
     def _power_off(self, name, _):
         self.c.power_off(name)
+
+
+class StalledServers(RealServers):
+    """Real servers that keep running while the test stands still. It does so once, after the given step."""
+
+    def __init__(self, c: Cluster, sentinels: bool, step: str, seconds: int) -> None:
+        self.step, self.seconds, self.has_stalled = step, seconds, False
+        super().__init__(c, sentinels)
+
+    def _stall_after(self, step: str) -> None:
+        if step == self.step and not self.has_stalled:
+            self.has_stalled = True
+            time.sleep(self.seconds)
+
+    def do(self, verb: str, host: str, number: int = 0) -> None:
+        super().do(verb, host, number)
+        self._stall_after(f"{verb} {host} {int(number)}")
+
+    def until(self, condition: Callable[[], object], what: str) -> None:
+        super().until(condition, what)
+        self._stall_after(what)

@@ -2,7 +2,9 @@
 """The fake Redis and Sentinel of tests/scenario say what the real ones say.
 
 Each sequence is played against both, and the transcripts must be equal. It states no expectations of its own, and waits for a state
-before it looks, so that it does not depend on the machine's speed.
+before it looks, so that it does not depend on the machine's speed. A phase that would end by itself, such as a load,
+is held open until the sequence has looked: see slow_keys() and postpone_sync(). Only Sentinel's own timers cannot be
+held. The shortest that a sequence must beat is the 8 s after which Sentinel demotes a second master.
 
 The fakes imitate Redis 7.0. DIFFERENCES and UNPLAYABLE list how the other supported servers depart from that.
 """
@@ -13,7 +15,7 @@ import re
 
 import pytest
 from cluster import server, server_version
-from conformance import Fakes, RealServers
+from conformance import Fakes, RealServers, StalledServers
 from preload import preload
 
 SEQUENCES = []
@@ -77,7 +79,7 @@ def until_in_sync(s, replica, master):
 
 @sequence(sentinels=False)
 def writes_and_refusals(s):
-    s.see_call("A", "SET 2001 x;SET 1 again;DEL 2;DEL 0;WAIT 2 5000;CONFIG GET save;CONFIG GET appendonly")
+    s.see_call("A", "SET 2001 x;SET 1 again;DEL 2;DEL 0;WAIT 2 40000;CONFIG GET save;CONFIG GET appendonly")
     s.see_call("B", "SET 2002 x;WAIT 1 1;CONFIG SET replica-priority x;CONFIG SET replica-priority 7;CONFIG GET replica-priority")
     s.see_call("B", "REPLICAOF {A} 6379;REPLICAOF {A} x;REPLICAOF;CONFIG;CLIENT")
     s.see_call("A", "CONFIG SET min-replicas-to-write 3;SET 2003 x;DEL 0;PING")
@@ -91,7 +93,7 @@ def pauses(s):
     s.see_call("A", "PUBLISH channel hello", timeout=0.3)
     s.see_info("A")
     s.see_call("B", "CLIENT PAUSE 60000 WRITE")
-    s.see_call("A", "CLIENT UNPAUSE;SET 2002 x;WAIT 1 5000;WAIT 2 200")
+    s.see_call("A", "CLIENT UNPAUSE;SET 2002 x;WAIT 1 40000;WAIT 2 200")
     s.see_info("ABC")
     s.see_call("B", "CLIENT PAUSE 1 ALL")
     s.see_call("B", "CLIENT UNPAUSE", timeout=0.3)
@@ -154,13 +156,15 @@ def promotion_and_demotion(s):
 
 @sequence(sentinels=False)
 def restarts_from_snapshots(s):
-    s.see_call("A", "SET 2001 x;WAIT 2 5000")
+    s.see_call("A", "SET 2001 x;WAIT 2 40000")
     lock_out(s, "BC")
     s.see_info("AB")
     for host in "AB":
-        restart(s, host, 2500)
-        s.see_info(host)
-        s.see_call(host, "PING;SET 2002 x;REPLICAOF NO ONE;CONFIG SET replica-priority 0;CLIENT PAUSE 1 WRITE;CLIENT UNPAUSE")
+        with s.slow_keys(host):
+            restart(s, host, 2500)
+            s.see_info(host)
+            s.see_call(host, "PING;SET 2002 x;REPLICAOF NO ONE;CONFIG SET replica-priority 0;"
+                             "CLIENT PAUSE 1 WRITE;CLIENT UNPAUSE")
     for host in "AB":
         s.until_info(host, loading=0)
         s.see_info(host)
@@ -172,18 +176,19 @@ def restarts_from_snapshots(s):
 def restarts_from_append_only_files(s):
     for host in "AB":
         s.do("use_aof", host)
-    s.see_call("A", "SET 2001 x;SET 2002 x;WAIT 2 5000")
+    s.see_call("A", "SET 2001 x;SET 2002 x;WAIT 2 40000")
     lock_out(s, "BC")
     s.see_info("AB")
-    restart(s, "A", 2500)
-    s.see_info("A")
+    with s.slow_keys("A"):
+        restart(s, "A", 2500)
+        s.see_info("A")
     restart(s, "B")
     s.until_info("A", loading=0)
     s.see_call("A", "SET 2003 x")
     s.see_info("AB")
     s.do("lock_out", "B", False)
     until_in_sync(s, "B", "A")
-    s.see_call("A", "SET 2004 x;WAIT 1 5000")
+    s.see_call("A", "SET 2004 x;WAIT 1 40000")
     s.see_info("AB")
 
 
@@ -208,6 +213,7 @@ def a_restarted_master_shows_whether_it_has_taken_writes(s):
 
 @sequence(sentinels=False)
 def shutdown_waits_for_a_replica_and_saves(s):
+    s.see_call("A", "CONFIG SET shutdown-timeout 600")
     s.do("freeze", "B", True)
     s.see_call("A", "SET 2001 x")
     s.do("stop", "A")
@@ -229,9 +235,10 @@ def begin_final_save(s, ms):
 
 @sequence(sentinels=False)
 def final_save_answers_nobody(s):
-    s.see_call("A", "SET 2001 x;WAIT 2 5000")
-    begin_final_save(s, 6000)
-    s.see("link", s.info("B")["master_link_status"])
+    s.see_call("A", "SET 2001 x;WAIT 2 40000")
+    with s.slow_keys("A"):
+        begin_final_save(s, 6000)
+        s.see("link", s.info("B")["master_link_status"])
     s.see_call("A", "INFO", timeout=40)
     s.do("start", "A")
     s.until_info("A", loading=0)
@@ -241,7 +248,7 @@ def final_save_answers_nobody(s):
 
 @sequence(sentinels=False)
 def final_save_that_is_killed_leaves_the_old_snapshot(s):
-    s.see_call("A", "SET 2001 x;WAIT 2 5000")
+    s.see_call("A", "SET 2001 x;WAIT 2 40000")
     begin_final_save(s, 60000)
     restart(s, "A")
     s.see("keys", s.info("A")["db0"].split(",")[0])
@@ -297,7 +304,7 @@ def replica_retries_on_a_timer_of_its_own(s):
 @sequence(sentinels=False)
 def blocked_replica_applies_what_its_dead_master_sent(s):
     s.do("freeze", "B", True)
-    s.see_call("A", "SET 2001 x;WAIT 1 5000;WAIT 2 200")
+    s.see_call("A", "SET 2001 x;WAIT 1 40000;WAIT 2 200")
     s.do("crash", "A")
     s.do("freeze", "B", False)
     s.until_info("B", master_link_status="down")
@@ -320,11 +327,21 @@ def backlog_expires(s):
 
 @sequence(sentinels=False)
 def backlog_outlasts_a_long_load(s):
-    s.see_call("A", "CONFIG SET repl-backlog-ttl 3;CONFIG REWRITE;SAVE")
+    """A backlog with a short life may be gone before anyone looks. So a first start, with a long one, shows INFO."""
+    s.see_call("A", "SAVE")
     lock_out(s, "BC")
-    restart(s, "A", 6000)
-    s.until_info("A", loading=0)
+    restart(s, "A")
     s.see_info("A")
+    s.see_call("A", "CONFIG SET repl-backlog-ttl 3;CONFIG REWRITE")
+    with s.slow_keys("A"):
+        restart(s, "A", 6000)
+        s.sleep(5)
+        loading = s.info("A")
+    s.see("loading", loading["loading"])
+    s.until_info("A", loading=0)
+    s.until_info("A", repl_backlog_active=0)
+    lasted_us = int(s.info("A")["server_time_usec"]) - int(loading["server_time_usec"])
+    s.see("the backlog has had its whole time after the load", lasted_us >= 3000000)
 
 
 @sequence(sentinels=False)
@@ -334,17 +351,20 @@ def full_resynchronisation_step_by_step(s):
     s.do("overflow", "A")
     for step in ("sync_ms", "transfer_ms", "load_ms"):
         s.do(step, "B", 3000)
-    s.do("lock_out", "B", False)
-    s.until_info("A", connected_slaves=2)
-    s.see_info("AB")
-    s.see_call("B", "ROLE")
-    s.until_info("B", master_sync_in_progress=1)
-    s.see_info("AB")
-    s.see_call("B", "ROLE")
-    s.until_info("B", loading=1)
-    s.until(lambda: "wait_bgsave" not in str(s.info("A")), "the master has sent all")
-    s.see_info("AB")
-    s.do("crash", "A")
+    with s.slow_keys("B"):
+        with s.slow_keys("A"):
+            with s.postpone_sync("A"):
+                s.do("lock_out", "B", False)
+                s.until_info("A", connected_slaves=2)
+                s.see_info("AB")
+                s.see_call("B", "ROLE")
+            s.until_info("B", master_sync_in_progress=1)
+            s.see_info("AB")
+            s.see_call("B", "ROLE")
+        s.until_info("B", loading=1)
+        s.until(lambda: "wait_bgsave" not in str(s.info("A")), "the master has sent all")
+        s.see_info("AB")
+        s.do("crash", "A")
     s.until_info("B", loading=0, master_link_status="down")
     s.see_info("B")
 
@@ -363,7 +383,7 @@ def crash_during_the_first_append_only_file(s):
     for field in ("aof_enabled", "aof_rewrite_in_progress", "aof_last_bgrewrite_status", "aof_current_size", "rdb_last_load_keys_loaded",
                   "repl_backlog_first_byte_offset"):
         s.see(f"{field} has changed", during[field] != before[field])
-    s.see_call("A", "SET 2001 x;WAIT 2 5000")
+    s.see_call("A", "SET 2001 x;WAIT 2 40000")
     s.until(lambda: s.info("B")["aof_current_size"] != before["aof_current_size"], "the size includes the write")
     s.do("lock_out", "B", True)  # the master does not notice, because the forked child keeps the socket open
     restart(s, "B")
@@ -378,9 +398,10 @@ def diskless_load_breaks_off(s):
     s.do("overflow", "A")
     s.do("diskless", "B")
     s.do("transfer_ms", "B", 8000)
-    s.do("lock_out", "B", False)
-    s.until_info("B", loading=1)
-    s.do("crash", "A")
+    with s.slow_keys("A"):
+        s.do("lock_out", "B", False)
+        s.until_info("B", loading=1)
+        s.do("crash", "A")
     s.until_info("B", loading=0)
     s.see_info("B")
     s.see("change of the offset", s.offset("B") - before)
@@ -395,9 +416,12 @@ def see_start(s, host):
 @sequence(sentinels=False)
 def keys_expire_only_on_a_master(s):
     s.do("use_aof", "C")
-    s.see_call("A", "SET 2001 x PX 5000;SET 2002 x PX 5000;SET 2003 x PX 600000;WAIT 2 5000;SAVE")
+    # A paused master lets no key expire, so the replicas still have all when they are locked out.
+    s.see_call("A", "SET 2001 x PX 5000;SET 2002 x PX 5000;SET 2003 x PX 600000;CLIENT PAUSE 600000 WRITE;"
+                    "WAIT 2 40000;SAVE")
     s.see_call("B", "SAVE")
     lock_out(s, "BC")
+    s.see_call("A", "CLIENT UNPAUSE")
     s.until_info("A", expired_keys=2)
     s.see_info("ABC")
     for host in "ABC":
@@ -414,7 +438,7 @@ def replica_without_persistence_loads_its_last_resynchronisation(s):
     see_start(s, "B")
     s.do("lock_out", "B", False)
     until_in_sync(s, "B", "A")
-    s.see_call("A", "DEL 1;WAIT 2 5000")
+    s.see_call("A", "DEL 1;WAIT 2 40000")
     lock_out(s, "B")
     see_start(s, "B")
 
@@ -422,7 +446,7 @@ def replica_without_persistence_loads_its_last_resynchronisation(s):
 @sequence(sentinels=False)
 def append_only_file_is_turned_off(s):
     s.do("use_aof", "A")
-    s.see_call("A", "CONFIG SET appendonly no;SET 2001 x;WAIT 2 5000")
+    s.see_call("A", "CONFIG SET appendonly no;SET 2001 x;WAIT 2 40000")
     s.see_info("A")
 
 
@@ -440,7 +464,7 @@ def rewrite_undoes_an_edit(s):
 
 @sequence(sentinels=False)
 def settings_are_not_replicated(s):
-    s.see_call("A", "ACL SETUSER shop;CONFIG SET notify-keyspace-events xE;SET 2001 x;WAIT 2 5000")
+    s.see_call("A", "ACL SETUSER shop;CONFIG SET notify-keyspace-events xE;SET 2001 x;WAIT 2 40000")
     for host in "AB":
         s.see_call(host, "ACL USERS;CONFIG GET notify-keyspace-events;CONFIG GET masterauth;CONFIG GET tls-replication")
         s.see_call(host, "CONFIG GET replica-announce-ip;CONFIG GET stop-writes-on-bgsave-error")
@@ -450,7 +474,7 @@ def settings_are_not_replicated(s):
 def maxmemory_counts_only_after_a_promotion(s):
     s.see_call("B", "CONFIG SET maxmemory 1100000")
     s.see_call("C", "CONFIG SET maxmemory 1100000;CONFIG SET maxmemory-policy allkeys-lru")
-    s.see_call("A", "SET 2001 x;WAIT 2 5000")
+    s.see_call("A", "SET 2001 x;WAIT 2 40000")
     s.see_info("BC")
     s.see_call("B", "REPLICAOF NO ONE;SET 2002 x")
     s.call("C", "REPLICAOF NO ONE;SET 2002 x")
@@ -461,7 +485,7 @@ def maxmemory_counts_only_after_a_promotion(s):
 def rejected_writes_are_confirmed_and_counted(s):
     s.do("reject_writes", "B")
     until_in_sync(s, "B", "A")
-    s.see_call("A", "SET 2001 x;SET 2002 x;WAIT 2 5000")
+    s.see_call("A", "SET 2001 x;SET 2002 x;WAIT 2 40000")
     s.see_call("B", "REPLICAOF NO ONE")
     s.see("rejected", [s.info(host)["unexpected_error_replies"] for host in "ABC"])
     s.do("lock_out", "B", True)  # or it would soon receive those writes again
@@ -526,9 +550,10 @@ def a_timeout_is_set_on_one_sentinel_only(s):
 def loading_replica_rejects_the_only_replicaof(s):
     prefer_b(s)
     s.do("crash", "A")
-    restart(s, "C", 8000)
-    s.see_call("A", "SENTINEL FAILOVER mymaster")
-    s.see_events("A", "+slave-reconf-sent")
+    with s.slow_keys("C"):
+        restart(s, "C", 8000)
+        s.see_call("A", "SENTINEL FAILOVER mymaster")
+        s.see_events("A", "+slave-reconf-sent")
     s.sleep(11)  # longer than Sentinel's timeout for one replica
     s.see("state", s.master("A")["failover-state"])
     s.see("flags of C", s.replica("A", "C")["flags"])
@@ -559,9 +584,13 @@ def leader_at_its_timeout_only_logs_that_it_repoints_a_replica(s):
     leave_the_leader_waiting(s)
     s.see_call("C", "REPLICAOF {A} 6379")  # so that another command from the leader would show
     s.until(lambda: s.replica("A", "C")["master-host"] == s.address("A"), "the leader has a link to C")
-    s.see_call("A", "SENTINEL SET mymaster failover-timeout 5000")  # also how long Sentinel waits after the switch before it corrects C
+    # The timeout is also how long Sentinel waits after the switch before it corrects C. That needs an answer from C,
+    # which the freeze prevents. A command that the leader did send would wait in C's socket.
+    s.do("freeze", "C", True)
+    s.see_call("A", "SENTINEL SET mymaster failover-timeout 5000")
     s.see_events("A", "+switch-master")
     s.see_call("A", "SENTINEL SET mymaster failover-timeout 180000")
+    s.do("freeze", "C", False)
     s.until(lambda: s.replica("A", "C")["runid"], "the leader has a new link to C")
     s.see("master of C", s.info("C")["master_host"])
 
@@ -641,7 +670,7 @@ def omit_differences(transcript, play):
     return [line for line in transcript if not any(re.match(pattern, line) for pattern in patterns)]
 
 
-def compare(make_cluster, tmp_path_factory, play, sentinels):
+def compare(make_cluster, tmp_path_factory, play, sentinels, stall=None):
     for applies, reason, names in UNPLAYABLE:
         if applies and play.__name__ in names:
             pytest.skip(reason)
@@ -652,8 +681,9 @@ def compare(make_cluster, tmp_path_factory, play, sentinels):
         play(fakes)
     c = make_cluster(start=False, probe=False, **RealServers.OPTIONS)
     with preload(tmp_path_factory, "baddisk")():
-        real = RealServers(c, sentinels)
+        real = StalledServers(c, sentinels, *stall) if stall else RealServers(c, sentinels)
         play(real)
+    assert not stall or real.has_stalled, f"the sequence has no step {stall[0]}"
     said, imitated = omit_differences(real.transcript, play), omit_differences(fakes.transcript, play)
     differences = "\n".join(difflib.unified_diff(said, imitated, "real", "fake", n=1, lineterm=""))
     assert said and not differences, differences
@@ -665,9 +695,33 @@ def test_the_fakes_conform(make_cluster, tmp_path_factory, play, sentinels):
     compare(make_cluster, tmp_path_factory, play, sentinels)
 
 
+# For each sequence with a phase that ends by itself: a step in that phase, and a stall in seconds that outlasts it.
+STALLS = {
+    "restarts_from_snapshots": ("start A 2500", 5),
+    "restarts_from_append_only_files": ("start A 2500", 5),
+    "shutdown_waits_for_a_replica_and_saves": ("stop A 0", 11),
+    "final_save_answers_nobody": ("stop A 0", 9),
+    "backlog_outlasts_a_long_load": ("A has {'loading': 0}", 5),
+    "full_resynchronisation_step_by_step": ("A has {'connected_slaves': 2}", 5),
+    "diskless_load_breaks_off": ("B has {'loading': 1}", 11),
+    "keys_expire_only_on_a_master": ("lock_out B 1", 6),
+    "loading_replica_rejects_the_only_replicaof": ("C has {'loading': 1}", 10),
+    "leader_at_its_timeout_only_logs_that_it_repoints_a_replica": ("+switch-master", 7),
+    "leader_with_a_stalled_disk_promotes_after_its_tilt": ("stall_disk A 4000", 5),
+    "leader_that_stalls_in_a_command_enters_tilt_before_it_sees_the_promotion": ("stall_disk A 5000", 5),
+    "reset_in_tilt_and_with_a_dead_master": ("stall_disk A 4000", 5),
+}
+
+
+@pytest.mark.parametrize("name", STALLS)
+def test_a_stall_of_the_test_changes_no_transcript(make_cluster, tmp_path_factory, name):
+    play, sentinels = next(entry.values for entry in SEQUENCES if entry.id == name)
+    compare(make_cluster, tmp_path_factory, play, sentinels, STALLS[name])
+
+
 def replica_restarts_from_its_append_only_file(s):
     s.do("use_aof", "B")
-    s.see_call("A", "SET 2001 x;SET 2002 x;WAIT 2 5000")
+    s.see_call("A", "SET 2001 x;SET 2002 x;WAIT 2 40000")
     lock_out(s, "B")
     restart(s, "B")
     info = s.info("B")
