@@ -2,6 +2,8 @@
 """Under a real systemd, svipd starts together with Redis, but stops before it. An upgrade or a downgrade of the units keeps that stop.
 `svipctl check` notes units that are not set up so."""
 
+import json
+import re
 import shutil
 from pathlib import Path
 
@@ -10,6 +12,7 @@ from automatic import assert_nothing_lost, call, info, requests
 from check_notes import cure, notes
 from cluster import RELEASES, REPO, SENTINEL_PORT, program
 from netns import eventually
+from preload import build
 from servers import Server, needs_systemd, write
 
 # The master is always the distribution's Redis, whose snapshot a replica with Redis 6.2 cannot load.
@@ -111,7 +114,8 @@ def rename_redis(host, unit):
 
 
 def unit_notes(host):
-    return sorted(row["name"] for row in notes(host) if row["name"] in ("unit-disabled", "stop-order", "start-timeout"))
+    names = "unit-disabled", "unit-unknown", "stop-order", "start-timeout"
+    return sorted(row["name"] for row in notes(host) if row["name"] in names)
 
 
 @pytest.mark.ci
@@ -168,7 +172,64 @@ def test_check_says_nothing_of_units_that_it_cannot_know(make_cluster):
     said = h1.sh("setpriv --reuid nobody --regid svipd --clear-groups svipctl check || :")
     assert "systemd" not in said and "verdict: " in said, said
 
-    # Another program starts Redis, as a container's runtime does.
-    h1.sh("svipctl auto-failover pause; systemctl stop redis-server\n"
-          "systemd-run --uid redis timeout 600 redis-server /etc/redis/redis.conf; svipctl wait-ready 90")
-    assert unit_notes(h1) == []
+
+def restart_redis_as(host, command, lines=""):
+    write(host.path(f"{UNITS}/cache.service"), f"[Service]\nUser=redis\nExecStart={command}\n{lines}")
+    host.sh("svipctl auto-failover pause; systemctl daemon-reload; systemctl stop redis-server; systemctl restart cache\n"
+            "svipctl wait-ready 90; svipctl auto-failover resume")
+
+
+@pytest.mark.ci
+def test_check_notes_a_redis_whose_unit_it_has_not_found_and_says_what_to_do_by_hand(make_cluster):
+    c, h1 = begin(make_cluster)
+    conf = "/etc/redis/redis.conf"
+    for command, subject in ((f"/usr/bin/redis-server --include {conf}", ":6379"), ("/usr/bin/redis-server ${CONF}", conf),
+                             ("/usr/bin/redis-server redis.conf", conf), (f"/usr/bin/timeout 600 redis-server {conf}", conf),
+                             (f"/usr/bin/nice redis-server {conf}", conf)):
+        restart_redis_as(h1, command, f"Environment=CONF={conf}\nWorkingDirectory=/etc/redis\n")
+        note, = (row for row in notes(h1) if "systemctl" in row["remedy"])
+        assert note["name"] == "unit-unknown" and f"{subject}: the unit" in note["detail"], command
+    assert re.search(r"^ok +systemd +examined svipd.service$", h1.sh("svipctl check || :"), re.M)
+    lines = re.findall(r"(\S+=\S+) under (\[\w+\])", note["remedy"])
+    write(h1.path(f"{UNITS}/cache.service.d/by-hand.conf"), "".join(f"{section}\n{line}\n" for line, section in lines))
+    cure(h1, [note])
+    assert h1.sh("systemctl show --value -p TimeoutStartUSec cache") == "infinity\n"
+    assert_hands_over_first(c, h1, h1.reboot, "cache")
+
+
+def test_check_sees_a_module_in_the_unit_after_redis_conf_was_rewritten(make_cluster, tmp_path):
+    def warnings():
+        rows = json.loads(h1.sh("svipctl -j check || :"))["checks"]
+        return [row["detail"] for row in rows if row["name"] == "redis-module"]
+
+    c, h1 = begin(make_cluster)
+    shutil.copy(build(tmp_path / "empty_module.so"), h1.path("/etc/redis"))
+    restart_redis_as(h1, "/usr/bin/redis-server /etc/redis/redis.conf --loadmodule /etc/redis/empty_module.so")
+    assert len(warnings()) == 1
+    call(c, "h1", "CONFIG", "REWRITE")
+    warning, = warnings()
+    assert warning.startswith("cache.service: Redis is started with --loadmodule")
+    restart_redis_as(h1, "/usr/bin/redis-server /etc/redis/redis.conf")
+    assert warnings() == [] and "module:name=empty," in call(c, "h1", "INFO")
+
+
+@pytest.mark.ci
+def test_a_sentinel_that_is_ordered_after_svipd_is_noted_and_does_not_hold_up_the_stop(make_cluster):
+    def order_notes():
+        return [row["detail"] for row in notes(h1) if row["name"] == "stop-order"]
+
+    c, h1 = begin(make_cluster)
+    after = "[Unit]\nAfter=svipd.service\n"
+    write(h1.path(f"{UNITS}/redis-sentinel-exporter.service"), f"{after}[Service]\nExecStart=/bin/sleep 600\n")
+    h1.sh("systemctl daemon-reload; systemctl start redis-sentinel-exporter")
+    assert order_notes() == []
+    for command in "redis-server /etc/redis/sentinel.conf --sentinel", "nice redis-sentinel /etc/redis/sentinel.conf":
+        write(h1.path(f"{UNITS}/watch.service"), f"{after}[Service]\nUser=redis\nExecStart=/usr/bin/{command}\n")
+        h1.sh("systemctl daemon-reload; systemctl stop redis-sentinel; systemctl restart watch")
+        note, = order_notes()
+        assert note.startswith("watch.service: Sentinel starts after svipd"), command
+
+    # As a template's drop-in does. Each of the three stops now waits for another one.
+    write(h1.path(f"{UNITS}/watch.service.d/order.conf"), "[Unit]\nBefore=svipd-stop.service\n")
+    h1.sh("systemctl daemon-reload; systemctl stop svipd watch", timeout=300)
+    assert h1.sh("systemctl show --value -p Result svipd-stop") == "success\n"

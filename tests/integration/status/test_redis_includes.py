@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""The warnings of includes with which Redis does not start, or starts in the wrong role, after a failover."""
+"""The warnings of includes and modules with which Redis does not start, or starts in the wrong role, after a failover."""
 
 import json
 import subprocess
 
 import pytest
-from cluster import Instance, program, server
+from cluster import SENTINEL_PORT, Instance, program, server
+from netns import eventually
+from preload import build
 
 
 def generate(c, host):
@@ -13,9 +15,9 @@ def generate(c, host):
     return subprocess.run(argv, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=30, check=True)
 
 
-def rows(c, host):
+def rows(c, host, name="redis-include"):
     answer = json.loads(c.svipctl(host, "-j", "check", timeout=30).stdout)
-    return answer["verdict"], [row for row in answer["checks"] if row["name"] == "redis-include"]
+    return answer["verdict"], [row for row in answer["checks"] if row["name"] == name]
 
 
 @pytest.mark.ci
@@ -79,3 +81,60 @@ def test_an_included_role_and_an_included_main_file_are_warned_of(make_cluster, 
         warning = f"{second} includes {included}, {words}"
         verdict, (row,) = rows(c, "h3")
         assert verdict == "degraded" and warning in row["detail"] and warning in generate(c, "h3").stderr
+
+
+def start_h3(c, *options):
+    """Starts h3's Redis, and waits until the Sentinel that `generate` asks has its INFO."""
+    c._spawn(c.hosts["h3"], "redis-6379", [server("server"), f"{c.hosts['h3'].dir}/redis-6379.d/redis.conf", *options])
+    with eventually(lambda: c.redis("h3"), "Redis starts") as redis:
+        await_sentinel(c, redis)
+
+
+def await_sentinel(c, redis):
+    def knows():
+        info = redis.call("INFO").splitlines()
+        lines = [line for line in info if line.startswith(("run_id:", "module:"))]
+        copies = [copy or "" for _, copy in sentinel.call("SENTINEL", "INFO-CACHE", "mymaster")[1]]
+        return any(all(line in copy for line in lines) for copy in copies)
+    with c.redis("h1", SENTINEL_PORT) as sentinel:
+        eventually(knows, "Sentinel has read the new INFO", patience=40, every=0.3)
+
+
+def module_warnings(c):
+    return [bool(rows(c, "h3", "redis-module")[1]), "Redis has modules" in generate(c, "h3").stderr]
+
+
+@pytest.mark.ci
+@pytest.mark.redis7
+def test_a_module_from_the_command_line_is_warned_of_until_it_is_moved_into_the_file(make_cluster, tmp_path):
+    module = str(build(tmp_path / "empty_module.so"))
+    c = make_cluster()
+    c.wait_sentinels()
+    assert module_warnings(c) == [False, False]
+    c.kill_redis("h3")
+    start_h3(c, "--loadmodule", module)
+    verdict, (row,) = rows(c, "h3", "redis-module")
+    assert verdict == row["verdict"] == "degraded" and "redis.conf does not load (1 of 1)" in row["detail"]
+    said = generate(c, "h3").stderr
+    assert row["detail"] in said and row["remedy"] in said and "move each --loadmodule" in said
+
+    with c.redis("h3") as redis:
+        redis.call("CONFIG", "REWRITE")
+    argv = ["ip", "netns", "exec", c.hosts["h3"].ns, server("server"), f"{c.hosts['h3'].dir}/redis-6379.d/redis.conf"]
+    c.kill_redis("h3")
+    refused = subprocess.run([*argv, "--loadmodule", module], capture_output=True, text=True, timeout=30)
+    assert "Can't load module" in refused.stdout, refused
+    start_h3(c)
+    with c.redis("h3") as redis:
+        assert "module:name=empty," in redis.call("INFO")
+    assert module_warnings(c) == [False, False]
+
+
+@pytest.mark.redis7
+def test_a_module_from_module_load_is_not_warned_of(make_cluster, tmp_path):
+    c = make_cluster(redis="enable-module-command yes\n")
+    c.wait_sentinels()
+    with c.redis("h3") as redis:
+        redis.call("MODULE", "LOAD", str(build(tmp_path / "empty_module.so")))
+        await_sentinel(c, redis)
+    assert module_warnings(c) == [False, False]
