@@ -218,9 +218,13 @@ class Cluster:
         host = self.hosts[name]
         return host.ip6 if self.family == 6 else host.ip4
 
+    def known_as(self, name: str) -> str:
+        """How Redis and Sentinel refer to a host. A subclass may return a host name."""
+        return self.address(name)
+
     def host_of(self, address):
         """The name of the host with this address, or None."""
-        return next((h.name for h in self.hosts.values() if address in (h.ip4, h.ip6)), None)
+        return next((name for name in self.hosts if address in self._addresses(name)), None)
 
     def _nft(self, *lines):
         netns.run(self.switch, "nft", "-f", "-", text="\n".join(lines) + "\n")
@@ -322,7 +326,7 @@ class Cluster:
                 directory.mkdir()
                 conf.write_text(
                     f"port {inst.port}\nbind * -::*\nprotected-mode no\ndir {directory}\n" + REDIS_LINES + self._redis_lines
-                    + (f"replicaof {self.address('h1')} {inst.port}\n" if name != "h1" else ""))
+                    + (f"replicaof {self.known_as('h1')} {inst.port}\n" if name != "h1" else ""))
             self._spawn(host, f"redis-{inst.port}", [server("server"), str(conf)])
 
     def start_sentinel(self, name):
@@ -335,11 +339,11 @@ class Cluster:
                      f"sentinel myid {self._myid[name]}"]
             quorum = len(self.sentinels) // 2 + 1
             for i in self.instances:
-                lines += [f"sentinel monitor {i.name} {self.address('h1')} {i.port} {quorum}",
+                lines += [f"sentinel monitor {i.name} {self.known_as('h1')} {i.port} {quorum}",
                           f"sentinel down-after-milliseconds {i.name} {self.down_after}",
                           f"sentinel failover-timeout {i.name} {self.failover_timeout}"]
-                lines += [f"sentinel known-replica {i.name} {self.address(n)} {i.port}" for n in self.nodes if n != "h1"]
-                lines += [f"sentinel known-sentinel {i.name} {self.address(n)} {SENTINEL_PORT} {self._myid[n]}"
+                lines += [f"sentinel known-replica {i.name} {self.known_as(n)} {i.port}" for n in self.nodes if n != "h1"]
+                lines += [f"sentinel known-sentinel {i.name} {self.known_as(n)} {SENTINEL_PORT} {self._myid[n]}"
                           for n in self.sentinels if n != name]
             conf.write_text("\n".join(lines) + "\n" + self._sentinel_lines)
         self._spawn(host, "sentinel", [server("sentinel"), str(conf)])
