@@ -146,7 +146,8 @@ static bool
 advise_on_silent_handshake(struct cause *c, const struct server *s)
 {
 	cause_next(c,
-	    "if it has worked with these settings, it probably hangs, for example %s: see its log. If it has not, %s",
+	    "if it has worked with these settings, it probably hangs, for example %s: see its log. "
+	    "If it has not, %s",
 	    c->about == CAUSE_OF_SENTINEL ? "on its disk or in a DNS lookup"
 	                                  : "in a slow command or on its disk",
 	    c->next);

@@ -161,7 +161,8 @@ cause_redis_stalls(struct cause *c)
 		return false;
 	c->local = true;
 	cause_next(c,
-	    "look for slow commands: «%s%s SLOWLOG GET»; and for swapping, a slow disk or a lack of CPU on this host: «vmstat 1 5»",
+	    "look for slow commands: «%s%s SLOWLOG GET»; "
+	    "and for swapping, a slow disk or a lack of CPU on this host: «vmstat 1 5»",
 	    markup_timeout(set_redis_auth(c->set, c->conf)), cause_cli(c, CLI_REDIS));
 	return cause_say(c,
 	    "the local Redis, %s, keeps stalling: %" PRIu64

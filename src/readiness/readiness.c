@@ -145,7 +145,8 @@ readiness_check_election(const struct survey *f, struct readiness *v)
 	           text_of(
 	               "if %s failed, too few Sentinels could start a failover, because Sentinel %s is in TILT mode",
 	               f->subject, text_host(tilt->host)),
-	           "TILT ends 30 s after the last clock step or stall; if it recurs, check the clock and the load on that host, and DNS if its sentinel.conf has host names");
+	           "TILT ends 30 s after the last clock step or stall; if it recurs, check the clock "
+	           "and the load on that host, and DNS if its sentinel.conf has host names");
 }
 
 static const char *
