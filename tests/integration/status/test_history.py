@@ -102,7 +102,7 @@ def test_the_outage_is_the_one_that_a_client_had(make_cluster, fault):
     text, move, had_ms = c.svipctl("h3", "history").stdout, newest(c, "h3"), writer.outage(begun)[0] * 1000
     print(text, move, had_ms)
     assert move["gap_ms"] < move["outage_ms"] < had_ms + 1500
-    assert max(map(len, text.splitlines())) <= 80
+    assert re.search(rf"{c.address('h1')} +{c.address(new)} ", text), "FROM and TO are whole"
     if fault == "hang":
         c.signal("h1", signal.SIGCONT, "redis-6379")
         assert move["outage_ms"] > c.down_after and "redis-hung" in text
