@@ -1394,6 +1394,24 @@ SWEEP_BY(host_names_give_the_same_diagnosis_as_addresses, 0, 4 * HOST_FAULTS - 1
 		world_fail("with addresses:\n%s\nwith names:\n%s", said[0], said[1]);
 }
 
+SWEEP_BY(a_handover_to_a_dead_host_is_refused_for_the_same_reason_with_names, A, B, 1)
+{
+	static char said[2][DIAGNOSIS_MAX];
+
+	for (int names = 0; names <= 1; names++) {
+		const char *answer;
+
+		start(.names = names, .sentinel_names = names);
+		power_off(at);
+		run(45000);
+		answer = svipctl_handover(holder(), text("now to=%s", net_address(at)));
+		SAYS(answer, FAILURE);
+		append_line(said[names], answer);
+	}
+	if (strcmp(said[0], said[1]) != 0)
+		world_fail("with addresses:\n%s\nwith names:\n%s", said[0], said[1]);
+}
+
 SWEEP_BY(why_says_that_the_svipd_of_a_master_with_a_name_was_stopped, 0, 1, 1)
 {
 	start(.manual = true, .conf = "handover-on-stop = off", .names = at, .sentinel_names = at);
