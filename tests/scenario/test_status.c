@@ -113,6 +113,13 @@ SWEEP_BY(a_redis_that_sentinel_monitors_under_a_second_name_is_reported, 0, 2, 1
 	well_again(15000, A);
 }
 
+SWEEP_BY(a_redis_that_is_monitored_twice_is_also_recognised_by_its_host_name, A, C, 1)
+{
+	start(.names = true, .sentinel_names = true);
+	strcpy(world->sentinel[B].second_name, text("%s:6379", net_name(at)));
+	reported(20000, A, "monitored-twice");
+}
+
 SWEEP_BY(another_master_of_the_same_sentinels_is_not_reported, 0, 2, 1)
 {
 	static const char *const address[] = { "127.0.0.1:6380", "10.0.0.11:6380",
