@@ -139,6 +139,8 @@ def test_restarts_and_stops_of_everything_keep_the_data(make_cluster, product):
     c, *hosts = begin(make_cluster, product, SAFE)
     written, master = [], hosts[0]
     hosts[0].repeats("Make a crash short")
+    for heading in "Restart Redis everywhere", "Upgrade Redis":
+        hosts[0].follows(heading, password="mistyped", says="NOAUTH", status=1)
     for turn in 1, 2:
         written += fill(c, master.name, f"turn {turn} ")
         for host in sorted(hosts, key=lambda host: host is master):
