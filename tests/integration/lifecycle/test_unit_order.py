@@ -229,7 +229,7 @@ def test_a_sentinel_that_is_ordered_after_svipd_is_noted_and_does_not_hold_up_th
         note, = order_notes()
         assert note.startswith("watch.service: Sentinel starts after svipd"), command
 
-    # As a template's drop-in does. Each of the three stops now waits for another one.
-    write(h1.path(f"{UNITS}/watch.service.d/order.conf"), "[Unit]\nBefore=svipd-stop.service\n")
-    h1.sh("systemctl daemon-reload; systemctl stop svipd watch", timeout=300)
+    # The order is that of a template's drop-in. PartOf= queues all three stops at once, as a shutdown does.
+    write(h1.path(f"{UNITS}/watch.service.d/order.conf"), "[Unit]\nBefore=svipd-stop.service\nPartOf=svipd.service\n")
+    h1.sh("systemctl daemon-reload; systemctl stop svipd", timeout=300)
     assert h1.sh("systemctl show --value -p Result svipd-stop") == "success\n"
