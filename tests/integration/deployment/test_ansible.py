@@ -84,7 +84,8 @@ def keep_starting(host, unit):
     write(host.path(f"/etc/systemd/system/{unit}.service.d/slow.conf"),
           "[Service]\nExecStartPost=/bin/sleep infinity\nTimeoutStartSec=infinity\n")
     host.sh(f"systemctl daemon-reload; systemctl --no-block restart {unit}")
-    netns.eventually(lambda: "start-post" in host.sh(f"systemctl show -p SubState {unit}"), f"{unit} is starting", patience=60)
+    netns.eventually(lambda: "start-post" in host.sh(f"systemctl show -p SubState {unit}"),
+                     f"{unit} is starting", patience=60)
 
 
 def test_the_removal_keeps_the_vip_of_an_svipd_that_is_still_starting(make_cluster, record):

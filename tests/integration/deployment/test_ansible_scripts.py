@@ -36,7 +36,8 @@ def test_a_starting_svipd_counts_as_running_unless_it_never_answers(tmp_path, st
     assert (run_with_stubs(tmp_path, read_script("tasks/running.yml"), state, svipctl).returncode == 0) == runs
 
 
-@pytest.mark.parametrize("state, runs", [("active", True), ("activating", True), ("inactive", False), ("failed", False)])
+@pytest.mark.parametrize("state, runs", [
+    ("active", True), ("activating", True), ("inactive", False), ("failed", False)])
 def test_a_starting_svipd_is_reloaded_and_a_starting_keepalived_is_seen(tmp_path, state, runs):
     reloaded = "reload" in run_with_stubs(tmp_path, read_script("handlers/main.yml"), state, 'echo "$1"').stdout
     shown = run_with_stubs(tmp_path, f"sh {ROLE}/files/keepalived-switch show missing.conf", state).stdout

@@ -175,7 +175,8 @@ def test_check_says_nothing_of_units_that_it_cannot_know(make_cluster):
 
 def restart_redis_as(host, command, lines=""):
     write(host.path(f"{UNITS}/cache.service"), f"[Service]\nUser=redis\nExecStart={command}\n{lines}")
-    host.sh("svipctl auto-failover pause; systemctl daemon-reload; systemctl stop redis-server; systemctl restart cache\n"
+    host.sh("svipctl auto-failover pause; systemctl daemon-reload\n"
+            "systemctl stop redis-server; systemctl restart cache\n"
             "svipctl wait-ready 90; svipctl auto-failover resume")
 
 
@@ -183,8 +184,10 @@ def restart_redis_as(host, command, lines=""):
 def test_check_notes_a_redis_whose_unit_it_has_not_found_and_says_what_to_do_by_hand(make_cluster):
     c, h1 = begin(make_cluster)
     conf = "/etc/redis/redis.conf"
-    for command, subject in ((f"/usr/bin/redis-server --include {conf}", ":6379"), ("/usr/bin/redis-server ${CONF}", conf),
-                             ("/usr/bin/redis-server redis.conf", conf), (f"/usr/bin/timeout 600 redis-server {conf}", conf),
+    for command, subject in ((f"/usr/bin/redis-server --include {conf}", ":6379"),
+                             ("/usr/bin/redis-server ${CONF}", conf),
+                             ("/usr/bin/redis-server redis.conf", conf),
+                             (f"/usr/bin/timeout 600 redis-server {conf}", conf),
                              (f"/usr/bin/nice redis-server {conf}", conf)):
         restart_redis_as(h1, command, f"Environment=CONF={conf}\nWorkingDirectory=/etc/redis\n")
         note, = (row for row in notes(h1) if "systemctl" in row["remedy"])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""The warnings of includes and modules with which Redis does not start, or starts in the wrong role, after a failover."""
+"""The warnings of includes and modules that keep Redis from starting in the right role after a failover."""
 
 import json
 import subprocess

@@ -1,6 +1,6 @@
 ---
-# svipd_before.rc is 0 if svipd runs. It may already have the VIP while systemd still calls it "activating", or have it a moment later.
-# One that is still starting after 15 s, and has never answered, is failing again and again.
+# svipd_before.rc is 0 if svipd runs. It may already have the VIP while systemd still calls it "activating",
+# or have it a moment later. One that is still starting after 15 s, and has never answered, keeps failing.
 - name: Find out whether svipd is running
   ansible.builtin.shell: |
     for try in $(seq 15); do
