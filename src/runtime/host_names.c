@@ -120,6 +120,17 @@ host_names_recall(struct svip_host *h)
 		svip_host_parse(svip_addr_shown(preferred(find(h->name))), h->port, h);
 }
 
+void
+host_names_peek(struct svip_host *h)
+{
+	for (const struct name *one = names; one < names + n_names; one++) {
+		if (one->n_addrs > 0 && strcmp(one->name, h->name) == 0) {
+			svip_host_parse(svip_addr_shown(preferred(one)), h->port, h);
+			return;
+		}
+	}
+}
+
 int
 host_names_last(const char *name, const struct svip_addr **addr)
 {

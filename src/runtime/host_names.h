@@ -14,6 +14,9 @@ bool host_names_resolve(struct svip_host *);
 /* Like host_names_resolve(), but accepts the address from any earlier lookup. */
 void host_names_recall(struct svip_host *);
 
+/* Like host_names_recall(), but starts no lookup, and keeps no room for a name that is new. */
+void host_names_peek(struct svip_host *);
+
 /* Points *addr to the addresses from the last lookup of the name that succeeded, however old, and
  * repeats the lookup in the background when that is due. Returns how many there are. */
 int host_names_last(const char *name, const struct svip_addr **addr);

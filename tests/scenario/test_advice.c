@@ -1412,6 +1412,18 @@ SWEEP_BY(a_handover_to_a_dead_host_is_refused_for_the_same_reason_with_names, A,
 		world_fail("with addresses:\n%s\nwith names:\n%s", said[0], said[1]);
 }
 
+/* Each lookup forks, and a Sentinel may list many dead names. */
+STORY(a_handover_does_not_look_up_the_name_of_a_dead_replica)
+{
+	start(.hosts = 5, .names = true);
+	power_off(C);
+	run(90000);
+	mark();
+	SAYS(svipctl(A, "handover mymaster now"), SUCCESS);
+	expect(1000, "svipd.A > sentinel.?: SENTINEL FAILOVER");
+	never(text("svipd.A looks up %s", net_name(C)));
+}
+
 SWEEP_BY(why_says_that_the_svipd_of_a_master_with_a_name_was_stopped, 0, 1, 1)
 {
 	start(.manual = true, .conf = "handover-on-stop = off", .names = at, .sentinel_names = at);
