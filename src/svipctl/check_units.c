@@ -28,8 +28,9 @@ struct servers {
 	struct names timed;     /* their load has a time limit */
 	struct names
 	    modules; /* they load modules on the command line, and are Redis 7.0 or later */
-	struct names unknown; /* the files or addresses of the servers whose units were not found */
-	bool need_stop_unit;  /* one is not ordered before svipd's own unit */
+	struct names unknown;  /* the files of the servers whose units were not found */
+	struct names fileless; /* the addresses of those that have named no file */
+	bool need_stop_unit;   /* one is not known to be ordered before svipd's own unit */
 };
 
 static void
@@ -207,17 +208,19 @@ note_sentinel_order(json_t *answer, json_t *units)
 }
 
 static void
-note_unknown(json_t *answer, const struct names *unknown)
+note_unknown(json_t *answer, const struct names *unknown, const char *cause)
 {
 	bool hands_over = field_true(answer, "handover_on_stop");
 
+	if (unknown->text[0] == '\0')
+		return;
 	check_row_add(answer, CHECK_ROW_NOTE, "unit-unknown",
 	    text_of(
-	        "%s%s: the unit of this Redis was not examined, because no ExecStart begins with the server and the absolute path of its file. systemd may kill a long load%s",
-	        unknown->text, unknown->cut ? " and others" : "",
+	        "%s%s: the unit of this Redis was not examined, because %s. systemd may kill a long load%s",
+	        unknown->text, unknown->cut ? " and others" : "", cause,
 	        hands_over ? ", or stop Redis before the handover at a shutdown" : ""),
 	    text_of(
-	        "by hand, give the unit that starts it TimeoutStartSec=infinity under [Service]%s; afterwards: «systemctl daemon-reload». This note remains even then",
+	        "by hand, give the unit that starts it TimeoutStartSec=infinity under [Service]%s; afterwards: «systemctl daemon-reload». That does not end this note",
 	        hands_over
 	            ? ", and Before=" UNITS_STOP
 	              " under [Unit]; remove any After=svipd.service or After=multi-user.target from it"
@@ -244,7 +247,7 @@ warn_of_modules(json_t *answer, const struct names *units)
 	if (units->text[0] != '\0' && !has_row(answer, "redis-module"))
 		check_row_add(answer, CHECK_ROW_DEGRADED, "redis-module",
 		    text_of(
-		        "%s: Redis is started with --loadmodule. Once a failover or handover has added that module to the main file, Redis refuses to start",
+		        "%s: Redis is started with --loadmodule. Once a failover, a handover or any other CONFIG REWRITE has added that module to the main file, Redis refuses to start",
 		        units->text),
 		    text_of(REDIS_CONF_NEXT, REDIS_CONF_MOVE_MODULES));
 }
@@ -271,14 +274,16 @@ check_units(json_t *answer)
 	    NULL);
 	find_unknown(&s.unknown, json_object_get(answer, "redis_files"), units);
 	find_unknown(&s.unknown, json_object_get(answer, "redis6_files"), units);
-	find_unknown(&s.unknown, json_object_get(answer, "redis_without_file"), units);
-	if (s.unknown.text[0] != '\0')
-		note_unknown(answer, &s.unknown);
+	find_unknown(&s.fileless, json_object_get(answer, "redis_without_file"), units);
+	note_unknown(answer, &s.unknown,
+	    "no ExecStart begins with the server and the absolute path of its file");
+	note_unknown(answer, &s.fileless,
+	    "it has no configuration file, or has refused the INFO that names it");
+	s.need_stop_unit |= s.unknown.text[0] != '\0' || s.fileless.text[0] != '\0';
 	warn_of_modules(answer, &s.modules);
 	if (has_unit)
 		note_disabled(answer, svipd);
-	if (has_unit && (s.need_stop_unit || s.unknown.text[0] != '\0') &&
-	    field_true(answer, "handover_on_stop")) {
+	if (has_unit && s.need_stop_unit && field_true(answer, "handover_on_stop")) {
 		if (is_idle(stop))
 			note_idle_stop_unit(answer, stop);
 		else

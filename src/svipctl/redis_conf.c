@@ -363,7 +363,7 @@ report_modules(struct check *c, const struct scan *s, const struct redis_conf_se
 	if (server->modules > s->modules && !server->accepts_duplicates)
 		report_finding(c, REDIS_CONF_MODULES,
 		    text_of(
-		        "Redis has modules that %s does not load (%d of %d). A failover or handover adds them to that file. Unless they come from MODULE LOAD, Redis then loads them twice and refuses to start. The usual cause is --loadmodule, as in the official image of Redis 8",
+		        "Redis has modules that %s does not load (%d of %d). A failover, a handover or any other CONFIG REWRITE adds them to that file, which also hides this warning. Unless they come from MODULE LOAD, Redis then loads them twice and refuses to start. The usual cause is --loadmodule, as in the official image of Redis 8",
 		        markup_escape(server->path), server->modules - s->modules,
 		        server->modules));
 }

@@ -34,7 +34,8 @@ struct redis_conf_server {
 
 #define REDIS_CONF_NEXT                                                                            \
 	"on every host, %s: follow \"Redis refuses to start after a failover\" in RUNBOOK.md"
-#define REDIS_CONF_MOVE_MODULES "move each --loadmodule from Redis' command line into the main file"
+#define REDIS_CONF_MOVE_MODULES                                                                    \
+	"before you follow any other advice with CONFIG REWRITE, move each --loadmodule from Redis' command line into the main file"
 
 /* `text` is a sentence for the operator. `next` is the remedy, or NULL if a file was not read. */
 typedef void redis_conf_report(

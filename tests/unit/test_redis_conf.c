@@ -37,6 +37,10 @@ collect_finding(void *ctx, enum redis_conf_verdict verdict, const char *text, co
 	struct findings *all = ctx;
 
 	assert_int_equal(next != NULL, verdict > REDIS_CONF_INCOMPLETE);
+	if (verdict == REDIS_CONF_MODULES) { /* the notes of `check` advise that command */
+		assert_non_null(strstr(text, "any other CONFIG REWRITE"));
+		assert_non_null(strstr(next, "before you follow any other advice"));
+	}
 	if ((int)verdict > all->verdict)
 		all->verdict = (int)verdict;
 	text_fit(all->text, sizeof(all->text), text_of("%s%s\n", all->text, text));

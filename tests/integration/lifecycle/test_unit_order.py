@@ -200,6 +200,13 @@ def test_check_notes_a_redis_whose_unit_it_has_not_found_and_says_what_to_do_by_
     assert_hands_over_first(c, h1, h1.reboot, "cache")
 
 
+def test_check_does_not_blame_the_unit_of_a_redis_that_refuses_info(make_cluster):
+    c, h1 = begin(make_cluster)
+    call(c, "h1", "ACL", "SETUSER", "default", "-info")
+    detail, = (row["detail"] for row in notes(h1) if row["name"] == "unit-unknown")
+    assert "refused the INFO" in detail and "ExecStart" not in detail
+
+
 def test_check_sees_a_module_in_the_unit_after_redis_conf_was_rewritten(make_cluster, tmp_path):
     def warnings():
         rows = json.loads(h1.sh("svipctl -j check || :"))["checks"]
