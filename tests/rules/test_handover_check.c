@@ -89,8 +89,7 @@ TABLE(run_target_checks, start_dead, run_checks(&handover, &known, leader))
 	    (start_live(), handover.opt.kind = HANDOVER_STOPPING, answers[0].less_durable = true,
 	        answers[0].durability = DURABILITY_NOTHING),
 	    result == CHECK_FAILED && has_said("persists nothing"));
-	ROW(5, "the master is loading a snapshot", load_snapshot(),
-	    result == CHECK_PASSED);
+	ROW(5, "the master is loading a snapshot", load_snapshot(), result == CHECK_PASSED);
 	ROW(6, "Sentinel must be steered", prefer_lagging_replica(),
 	    result == CHECK_WAITS && handover.steered == entries[0].run_id);
 	ROW(6, "steering has had no effect",
