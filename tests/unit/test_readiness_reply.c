@@ -12,7 +12,7 @@
 #include "wire/hiredis_codec.h"
 #include "wire/readiness_reply.h"
 
-static struct redisReply pool[128], *pointers[128];
+static struct redisReply pool[256], *pointers[256];
 static size_t used, pointed;
 
 static struct redisReply *
