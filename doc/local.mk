@@ -51,6 +51,8 @@ dist_plots_DATA = \
 	%D%/bench/restart-clean.svg \
 	%D%/bench/restart-empty.svg \
 	%D%/bench/restart.svg \
+	%D%/bench/segfault-untested.svg \
+	%D%/bench/segfault.svg \
 	%D%/bench/sentinels-down.svg
 
 # The pages are installed into one directory, so their links need other paths than in the source.
