@@ -25,7 +25,7 @@ static const struct {
 } rules[SEARCH_RULES] = {
 	[NEVER_TWO] = { "never-two", 0 },
 	[ENDS_WELL] = { "ends-well", 13 },
-	[MOST_DATA] = { "most-data", 17 },
+	[MOST_DATA] = { "most-data", 2 },
 	[BOUND] = { "bound", 3 },
 	[TRUTH] = { "truth", 24 },
 	[PAUSED] = { "paused", 0 },
