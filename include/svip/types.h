@@ -97,6 +97,17 @@ svip_addr_find(const struct svip_addr *a, const struct svip_addr *list, int n)
 	return n;
 }
 
+/* Chooses the first of a name's n addresses that is in the list of nodes, or else the first. */
+static inline const struct svip_addr *
+svip_addr_choose(const struct svip_addr *addr, int n, const struct svip_addr *nodes, int n_nodes)
+{
+	for (int i = 0; i < n; i++) {
+		if (svip_addr_find(&addr[i], nodes, n_nodes) != -1)
+			return &addr[i];
+	}
+	return &addr[0];
+}
+
 /* Returns true if both addresses are in the same subnet under this netmask. */
 bool svip_addr_beside(
     const struct svip_addr *, const struct svip_addr *, const struct svip_addr *mask);

@@ -160,16 +160,6 @@ sentinel_renew(struct sentinels *set, int sentinel)
 
 /* ---- status ---- */
 
-static struct svip_addr
-choose_address(const struct settings *conf, const struct server *s)
-{
-	for (int i = 0; i < s->n_addrs; i++) {
-		if (svip_addr_find(&s->addr[i], conf->node, conf->n_nodes) != -1)
-			return s->addr[i];
-	}
-	return s->addr[0];
-}
-
 void
 sentinel_status(const struct sentinels *set, int sentinel, svip_ms now, struct sentinel_status *out)
 {
@@ -205,7 +195,7 @@ sentinel_status(const struct sentinels *set, int sentinel, svip_ms now, struct s
 	}
 	out->last_reply_ms = s->replied == SVIP_LONG_AGO ? -1 : now - s->replied;
 	out->rtt_ms = s->rtt_ms;
-	out->addr = choose_address(set->conf, s);
+	out->addr = *svip_addr_choose(s->addr, s->n_addrs, set->conf->node, set->conf->n_nodes);
 	for (int i = 0; i < QUERIES; i++)
 		out->reconnects += s->query[i].keep.connects;
 	if (out->reconnects > 0)

@@ -83,17 +83,12 @@ look_up_if_due(struct name *one)
 	one->resolver = resolver_start(context_get()->loop, one->name, on_done, one);
 }
 
-/* Chooses the address that is a node's, or else the first. */
 static const struct svip_addr *
 preferred(const struct name *one)
 {
 	const struct settings *set = context_get()->set;
 
-	for (int i = 0; i < one->n_addrs; i++) {
-		if (svip_addr_find(&one->addr[i], set->node, set->n_nodes) != -1)
-			return &one->addr[i];
-	}
-	return &one->addr[0];
+	return svip_addr_choose(one->addr, one->n_addrs, set->node, set->n_nodes);
 }
 
 bool
