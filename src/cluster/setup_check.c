@@ -57,20 +57,29 @@ on_local_commandstats(void *ctx, uint64_t modules, const struct redisReply *repl
 }
 
 static void
+on_local_modules(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	const struct reader *r = ((struct probe *)ctx)->ctx;
+	int modules = config_reply_modules(reply);
+
+	if (modules > 0)
+		(void)rconn_ask(r->probe.conn, RCONN_WORDS("INFO", "commandstats"),
+		    on_local_commandstats, (uint64_t)modules);
+}
+
+static void
 on_local_info(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
 	const struct reader *r = ((struct probe *)ctx)->ctx;
 	struct setup *s = &ipc_server_snapshot()->setup[r->instance];
-	int modules = config_reply_modules(reply);
 
 	if (reply == NULL)
 		return;
 	s->answered = true;
 	s->accepts_duplicates = config_reply_accepts_duplicates(reply);
 	(void)config_reply_file(reply, s->config_file, sizeof(s->config_file));
-	if (modules > 0)
-		(void)rconn_ask(r->probe.conn, RCONN_WORDS("INFO", "commandstats"),
-		    on_local_commandstats, (uint64_t)modules);
+	/* A plain INFO can exceed the limit for a reply, and Redis 6.2 takes only one section. */
+	(void)rconn_ask(r->probe.conn, RCONN_WORDS("INFO", "modules"), on_local_modules, 0);
 }
 
 static void
@@ -101,7 +110,7 @@ ask(struct probe *p)
 		    RCONN_WORDS("CONFIG", "GET", setup_name((enum setup_key)key)), on_redis,
 		    (uint64_t)key);
 	if (!r->sentinel && r->server == context_get()->set->self && p->conn != NULL)
-		(void)rconn_ask(p->conn, RCONN_WORDS("INFO"), on_local_info, 0);
+		(void)rconn_ask(p->conn, RCONN_WORDS("INFO", "server"), on_local_info, 0);
 }
 
 /* Gives up on a host that does not answer, so that it delays the check only once. */

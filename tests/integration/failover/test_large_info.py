@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Some sections of INFO grow without limit. That may cost svipd a fact, but never the VIP or the data."""
+import json
+
 import pytest
 from automatic import call, info, make_automatic, wait_streaming
 from netns import eventually
@@ -33,6 +35,8 @@ def test_a_master_with_a_large_info_is_replaced_after_a_crash(make_cluster, sect
     for node in c.nodes:
         ready = c.svipctl(node, "wait-ready", timeout=90)
         assert ready.returncode == 0, ready.stdout + ready.stderr
+    files = json.loads(c.svipctl("h1", "-j", "check").stdout)
+    assert files["redis_without_file"] == [] and len(files["redis_files"] + files["redis6_files"]) == 1
     databases = {name for name in info(c, "h1") if name.startswith("db")}
 
     c.kill_redis("h1")
