@@ -369,14 +369,23 @@ report_modules(struct check *c, const struct scan *s, const struct redis_conf_se
 }
 
 static void
+report_unreadable(struct check *c, const struct scan *s, const struct redis_conf_server *server)
+{
+	report_finding(c, REDIS_CONF_UNREADABLE,
+	    text_of("not checked for includes that a failover would break: %s%s", s->unread,
+	        server->modules > 0 && !server->accepts_duplicates
+	            ? ". Nor were its modules: if they come from --loadmodule, Redis refuses to start after a failover or any other CONFIG REWRITE"
+	            : ""));
+}
+
+static void
 check_server(struct check *c, const struct redis_conf_server *servers, int i)
 {
 	static struct scan s;
 	const char *path = servers[i].path;
 
 	if (!scan_main_file(&s, c, path)) {
-		report_finding(c, REDIS_CONF_UNREADABLE,
-		    text_of("not checked for includes that a failover would break: %s", s.unread));
+		report_unreadable(c, &s, &servers[i]);
 		return;
 	}
 	if (find_rewriter(c, &c->rewritten[i]) != i)

@@ -219,6 +219,8 @@ judge_two_modules(const char *redis_conf, bool before_7)
 	    &(struct redis_conf_server){ path, before_7, 2 }, 1, collect_finding, &all);
 	assert_int_equal(
 	    strstr(all.text, "Redis has modules") != NULL, all.verdict == REDIS_CONF_MODULES);
+	assert_int_equal(strstr(all.text, "--loadmodule") != NULL,
+	    all.verdict == REDIS_CONF_MODULES || (redis_conf == NULL && !before_7));
 	free(path);
 	return all.verdict;
 }
@@ -232,6 +234,7 @@ modules_that_no_file_loads_are_reported_only_if_the_main_file_was_read(void **st
 	assert_int_equal(judge_two_modules("loadmodule a.so\nLoadModule b.so x\n", false), FINE);
 	assert_int_equal(judge_two_modules("port 6379\n", true), FINE);
 	assert_int_equal(judge_two_modules(NULL, false), REDIS_CONF_UNREADABLE);
+	assert_int_equal(judge_two_modules(NULL, true), REDIS_CONF_UNREADABLE);
 	assert_int_equal(
 	    judge_two_modules("include /DIR/missing.conf\n", false), REDIS_CONF_MODULES);
 	write_file("modules.conf", "loadmodule a.so\nloadmodule b.so\n");
