@@ -233,6 +233,9 @@ def test_bare_hosts_that_have_followed_the_manual_get_no_note(make_cluster, prod
         assert "\nuse no empty password" in set_up(h1, status=1, Redis=unusable)
     assert h1.sh("command -v $R-server || :") == ""
     set_up(h1)
+    h2.sh("apt-get update; apt-get install -y $R-server; $R-cli -n 1 SET key value", timeout=300)
+    assert "\nRedis is down, or has data or a password" in set_up(h2, status=1)
+    assert h2.sh("$R-cli -n 1 DEL key").strip() == "1"
     set_up(h2)
     set_up(h3, Redis="mistyped")
     h3.sh("apt-get purge -y $R-tools")
