@@ -35,6 +35,8 @@ def test_it_serves_with_passwords_hands_over_and_survives_a_reboot(make_cluster)
         shutil.copy(REPO / "etc/compose.yaml", host.path("/root/etc"))
         host.configure_svipd()
         host.sh(start)
+    hosts["h1"].sh(start)  # An operator pastes the block again if a step has failed.
+    assert hosts["h1"].sh("grep -c ^state-directory /etc/svipd/svipd.conf").strip() == "1"
     hosts["h1"].sh(wait)
     c.wait_holder("h1")
     writer = c.writer()
