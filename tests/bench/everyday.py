@@ -130,6 +130,9 @@ def play_event(name: str, kind: str, setting: str, folder: Path) -> dict[str, An
     with event.hosts(kind, setting, event.redis) as c, logs.kept(c, folder) as note:
         try:
             c.start()
+            # svipd disconnects the replicas while it checks a Redis that has just started, so a write could get NOREPLICAS.
+            c.wait_holder("h1", 60)
+            c.wait_replicas("h1", 60)
             if event.data:
                 event.data(c)
             assert moves.wait_ready(c) == "h1", "the master has moved before the event"
