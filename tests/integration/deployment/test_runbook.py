@@ -25,6 +25,7 @@ def test_every_command_of_the_runbook_is_typed_here():
 @on_hosts
 def test_svipd_is_dead_on_the_masters_host(make_cluster, product):
     c, h1, h2, h3 = begin(make_cluster, product, auto_failover="off")
+    eventually(lambda: not any(causes(c, name) for name in c.nodes), "the new Sentinels have discovered each other", patience=60)
     h2.type("svipctl members", r"11 10.77.0.50 master - up \S+ -( \S+ - replica 0 s up \S+ yes){2}")
     h2.type("svipctl health", "^SVIPD OK")
     h1.sh("systemctl stop svipd")
