@@ -277,8 +277,7 @@ demote_if_safe(
     int instance, const struct replication_info *local, const struct replication_info *master)
 {
 	const struct context *d = context_get();
-	const struct repair *r = &master_of(instance)->repoint.repair;
-	const struct svip_host *host = &d->core.master[r->sentinel][instance];
+	const struct svip_host *host = survey_master_host(instance);
 	/* Do not demote a Redis that has just been promoted in that master's place. */
 	bool is_successor = strcmp(local->previous_id, master->id) == 0;
 
@@ -296,7 +295,7 @@ repoint_if_safe(
 	struct context *d = context_get();
 	struct slot *slot = &d->slot[instance];
 	struct repoint *u = &master_of(instance)->repoint;
-	const struct svip_host *host = &d->core.master[u->repair.sentinel][instance];
+	const struct svip_host *host = survey_master_host(instance);
 	const struct survey *f = survey_read(instance, SURVEY_REPOINT, NULL, clock_ms());
 	bool resolving = false;
 	enum resync resync;
@@ -341,10 +340,13 @@ on_local(int instance, svip_ms asked, const struct replication_info *local, enum
 {
 	const struct repair *r = &master_of(instance)->repoint.repair;
 	const struct replication_info *master = survey_master(instance, SURVEY_REPOINT);
+	/* The survey follows the Sentinels, which may have named another Redis meanwhile. */
+	bool is_named =
+	    svip_host_id(survey_master_host(instance)) == master_of(instance)->repoint.named;
 
 	if (fault == REPLY_FINE)
 		note_upstream(instance);
-	if (fault == REPLY_FINE && are_roles_confirmed(r, local, master)) {
+	if (fault == REPLY_FINE && is_named && are_roles_confirmed(r, local, master)) {
 		if (r->demotes)
 			demote_if_safe(instance, local, master);
 		else
@@ -415,7 +417,6 @@ repoint_check(const struct master_view *m, bool replaced)
 		end_repair(s);
 		*r = (struct repair){ .epoch = m->epoch, .demotes = replaced, .since = now };
 	}
-	r->sentinel = m->sentinel;
 	if (is_due(s, r, m))
 		attempt(s, r, now);
 	else

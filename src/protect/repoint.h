@@ -20,7 +20,6 @@ struct repoint {
 	/* The attempts to point it at the master of one epoch. All zero: none is needed. */
 	struct repair {
 		uint64_t epoch;
-		int sentinel; /* one that reports that master */
 		bool demotes;
 		bool elsewhere; /* it follows a working replica, or a Redis outside the cluster */
 		bool asked;     /* INFO has been sent to the local Redis in this attempt */

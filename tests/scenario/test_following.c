@@ -220,3 +220,14 @@ STORY(a_replica_whose_host_was_off_during_a_handover_is_repointed)
 	power_on(C, SNAPSHOT);
 	expect(15000, REPOINT);
 }
+
+/* The Sentinels name a replica by mistake, and are corrected while svipd examines that replica. */
+SWEEP_BY(a_replica_is_pointed_only_at_the_master_that_was_examined, 0, 4000, 50)
+{
+	start();
+	reinstall_sentinels(B);
+	run(3000 + at);
+	reinstall_sentinels(A);
+	run(3000);
+	never("svipd.C > redis.C: REPLICAOF 10.0.0.12");
+}
