@@ -39,6 +39,7 @@ def counts(host):
     return [found[k] for k in sorted(found)]
 
 
+@pytest.mark.alone
 @pytest.mark.auto_failover_off
 def test_the_takeover_path_stays_short(make_cluster, record, tmp_path_factory):
     c = make_cluster(start=False, hosts=2, extra=("s1",), sentinels=("h1", "h2", "s1"), lease=5.0)
