@@ -63,7 +63,6 @@ start(void)
 	settings = (struct settings){ .auto_failover = true, .n_nodes = 3 };
 	d->set = &settings;
 	memset(&d->core, 0, offsetof(struct core, inst[1]));
-	d->core.master[0][0] = new_host;
 	d->slot[0] = (struct slot){ .redis.role = ROLE_REPLICA };
 	view = (struct master_view){
 		.core = &d->core, .in = d->core.inst, .now = NOW, .majority = true, .id = NEW_MASTER
@@ -85,6 +84,7 @@ start(void)
 		.backlog_from = 1 };
 
 	master_clear(0);
+	master_of(0)->roster.master.answer.listed.host = new_host;
 	state = &master_of(0)->repoint;
 	*state = (struct repoint){ .follows = OLD_MASTER,
 		.origin = ORIGIN_SENTINEL,
