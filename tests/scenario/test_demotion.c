@@ -38,6 +38,16 @@ SWEEP_BY(a_former_master_that_starts_again_is_demoted_at_once, EMPTY, AOF, 1)
 	BETWEEN(lost_writes(), 0, 50 / TICK_MS); /* until svipd has connected */
 }
 
+/* With TLS, the master's certificate may be valid only for its name. */
+STORY(a_former_master_is_pointed_at_the_name_that_the_sentinels_report)
+{
+	start(.names = true);
+	crash_redis(A);
+	replace_a();
+	start_redis(A, AOF, 0);
+	expect(200, text("svipd.A > redis.A: REPLICAOF %c.test 6379", 'a' + master()));
+}
+
 STORY(a_former_master_is_demoted_when_its_host_has_booted)
 {
 	start();

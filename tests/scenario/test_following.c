@@ -229,5 +229,5 @@ SWEEP_BY(a_replica_is_pointed_only_at_the_master_that_was_examined, 0, 4000, 50)
 	run(3000 + at);
 	reinstall_sentinels(A);
 	run(3000);
-	never("svipd.C > redis.C: REPLICAOF 10.0.0.12");
+	never(REPOINT);
 }
