@@ -336,11 +336,17 @@ def backlog_outlasts_a_long_load(s):
     with s.slow_keys("A"):
         restart(s, "A", 6000)
         s.sleep(5)
-        loading = s.info("A")
-    s.see("loading", loading["loading"])
-    s.until_info("A", loading=0)
-    s.until_info("A", repl_backlog_active=0)
-    lasted_us = int(s.info("A")["server_time_usec"]) - int(loading["server_time_usec"])
+        infos = [s.info("A")]
+    s.see("loading", infos[0]["loading"])
+
+    def is_backlog_freed():
+        infos.append(s.info("A"))
+        return infos[-1]["loading"] == infos[-1]["repl_backlog_active"] == "0"
+
+    # The interval reaches from the last sight of the load to the first one without a backlog, so a stall can only lengthen it.
+    s.until(is_backlog_freed, "A has freed its backlog")
+    last_loading = [info for info in infos if info["loading"] == "1"][-1]
+    lasted_us = int(infos[-1]["server_time_usec"]) - int(last_loading["server_time_usec"])
     s.see("the backlog has had its whole time after the load", lasted_us >= 3000000)
 
 
@@ -701,7 +707,7 @@ STALLS = {
     "restarts_from_append_only_files": ("start A 2500", 5),
     "shutdown_waits_for_a_replica_and_saves": ("stop A 0", 11),
     "final_save_answers_nobody": ("stop A 0", 9),
-    "backlog_outlasts_a_long_load": ("A has {'loading': 0}", 5),
+    "backlog_outlasts_a_long_load": ("start A 6000", 7),
     "full_resynchronisation_step_by_step": ("A has {'connected_slaves': 2}", 5),
     "diskless_load_breaks_off": ("B has {'loading': 1}", 11),
     "keys_expire_only_on_a_master": ("lock_out B 1", 6),
