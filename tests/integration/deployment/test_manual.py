@@ -62,18 +62,19 @@ def test_the_manual_names_the_multicast_group_that_svipd_joins(make_cluster, fam
     eventually(lambda: group in netns.run(c.hosts["h1"].ns, "ip", "maddr", "show", "dev", "eth0").split(), f"svipd has joined {group}")
 
 
-# Nothing is executed under these definitions. Each command only logs itself, and fails if it is the chosen one, or if
-# the command before it in a pipeline has failed.
+# Nothing is executed under these definitions. Each command only logs itself, and fails if it is the chosen one. The rest
+# of its pipeline then fails too, and is not logged, because it belongs to the same step.
 PRETEND = r"""
 PATH=/nonexistent HISTFILE= R=redis NEW=10.0.0.14 DIR=metrics
 pretend() {
     local input= IFS=' '
     if test -p /dev/stdin; then builtin read -r input || :; fi
+    if test "$input" = failed; then builtin echo failed; return 1; fi
     builtin echo "$*" >>"$LOG"
     mapfile -t logged <"$LOG"
     local line count=0
     for line in "${logged[@]}"; do if test "$line" = "$*"; then count=$((count + 1)); fi; done
-    if test "$input" = failed || test "$count $*" = "$FAILING"; then builtin echo failed; return 1; fi
+    if test "$count $*" = "$FAILING"; then builtin echo failed; return 1; fi
     builtin echo done
 }
 command_not_found_handle() { pretend "$@"; }
@@ -121,11 +122,7 @@ def steps_after_a_failure(directory, block):
         for n, command in enumerate(commands):
             run = paste(directory, variant, f"{commands[:n + 1].count(command)} {command}")
             assert run[:n + 1] == commands[:n + 1]
-            later = run[n + 1:]
-            piped = re.findall(r"(?<!\|)\|\s+(\S+)", variant.replace("$R", "redis"))
-            while later and later[0].split()[0] in piped:
-                later.pop(0)
-            yield from [(command, step) for step in later if not re.fullmatch(HARMLESS, step)][:1]
+            yield from [(command, step) for step in run[n + 1:] if not re.fullmatch(HARMLESS, step)][:1]
 
 
 @pytest.mark.ci
@@ -133,6 +130,7 @@ def test_no_pasted_block_goes_on_after_a_failed_command(tmp_path):
     blocks = list(command_blocks())
     assert {"README.md", "DEPLOY.md", "RUNBOOK.md"} <= {page for page, _ in blocks}
     assert list(steps_after_a_failure(tmp_path, "svipctl wait-ready\nreboot\n")) == [("svipctl wait-ready", "reboot")]
+    assert list(steps_after_a_failure(tmp_path, "cli PING; echo RESET | cli\n")) == [("cli PING", "cli")]
     found = [f"{page}: after `{failed}` has failed, `{step}` runs"
              for page, block in blocks for failed, step in steps_after_a_failure(tmp_path, block)]
     assert not found, "\n".join(found)
