@@ -57,7 +57,7 @@ def read(c, host, command, *values):
 
 @pytest.mark.quick
 def test_long_addresses_and_names_of_two_masters_are_shown_whole(make_cluster):
-    c = make_cluster(kind=LongNames)
+    c = make_cluster(kind=LongNames, failover_timeout=180000)  # Sentinel waits that long before it corrects a replica.
     first, second = MASTERS
     names, hosts, nodes = [m.name for m in MASTERS], [c.known_as(n) for n in c.nodes], [c.address(n) for n in c.nodes]
     assert read(c, "h1", f"wait-ready {netns.PATIENCE:.0f}", *names).returncode == 0
@@ -77,6 +77,7 @@ def test_long_addresses_and_names_of_two_masters_are_shown_whole(make_cluster):
     # This problem names two hosts in one sentence, one of them from the replica's reply to ROLE.
     with c.redis("h3", second.port) as r:
         r.call("REPLICAOF", hosts[2], "65535")
-    eventually(lambda: f"{hosts[2]}:65535" in read(c, "h3", "status").stdout, lambda: c.svipctl("h3", "status").stdout)
+    problem = f"the local Redis follows {hosts[2]}:65535, but the master is {hosts[0]}:{second.port}"
+    eventually(lambda: problem in " ".join(read(c, "h3", "status").stdout.split()), lambda: c.svipctl("h3", "status").stdout, patience=60)
     for command in "status", "why", "members", "health", "wait-ready 0", f"handover {second.name} 1 --to {nodes[2]}":
         read(c, "h1", command)
