@@ -45,7 +45,7 @@ SWEEP_BY(a_lagging_replica_replaces_a_snapshot_of_unknown_age, 0, 3, 1)
 }
 
 /* Sentinel is about to fail over, so the master gets no time to restart. */
-SWEEP_BY(clients_do_not_wait_for_the_old_snapshot_of_a_master_that_hung, 0, 1, 1)
+SWEEP_BY(with_a_short_timeout_clients_do_not_wait_for_a_hung_masters_old_snapshot, 0, 1, 1)
 {
 	start(.workload = UPDATES, .down_after_ms = 5000);
 	let_replicas_lag(at == 1);
