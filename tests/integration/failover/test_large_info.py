@@ -1,9 +1,14 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Some sections of INFO grow without limit. That may cost svipd a fact, but never the VIP or the data."""
+"""Some sections of INFO grow without limit. That may cost svipd a fact, but never the VIP or the data.
+
+With many databases, Redis 8 needs about 0.1 s for the plain INFO that Sentinel sends. Sentinel repeats that in each tick until it has a
+reply, so on a busy machine Redis stalls for seconds. The test therefore repeats its own queries after a timeout.
+"""
 import json
+import re
 
 import pytest
-from automatic import call, info, make_automatic, wait_streaming
+from automatic import call, make_automatic, wait_streaming
 from netns import eventually
 from resp import RespError
 
@@ -24,23 +29,35 @@ def fill_errorstats(c):
                     r.call("EVAL", "return {err = ARGV[1] .. ' failed'}", 0, f"ORDER{i:024}")
 
 
+def read_section(c, node, section):
+    return eventually(lambda: call(c, node, "INFO", section), f"Redis on {node} answers")
+
+
+def list_databases(c, node):
+    return set(re.findall(r"^db\d+", read_section(c, node, "keyspace"), re.M))
+
+
+def has_check_found_redis_conf(c):
+    files = json.loads(c.svipctl("h1", "-j", "check").stdout)
+    return files["redis_without_file"] == [] and len(files["redis_files"] + files["redis6_files"]) == 1
+
+
 @pytest.mark.parametrize("section, fill", [pytest.param("keyspace", fill_keyspace, marks=pytest.mark.ci), ("errorstats", fill_errorstats)])
 def test_a_master_with_a_large_info_is_replaced_after_a_crash(make_cluster, section, fill):
     c = make_automatic(make_cluster, redis=f"databases {DATABASES + 1}\n")
     fill(c)
-    if len(call(c, "h1", "INFO", section)) <= LIMIT:
+    if len(read_section(c, "h1", section)) <= LIMIT:
         assert section == "errorstats"
         pytest.skip("this server limits the number of error codes")
-    wait_streaming(c)
+    eventually(lambda: wait_streaming(c) is None, "all Redis answer")
     for node in c.nodes:
         ready = c.svipctl(node, "wait-ready", timeout=90)
         assert ready.returncode == 0, ready.stdout + ready.stderr
-    files = json.loads(c.svipctl("h1", "-j", "check").stdout)
-    assert files["redis_without_file"] == [] and len(files["redis_files"] + files["redis6_files"]) == 1
-    databases = {name for name in info(c, "h1") if name.startswith("db")}
+    eventually(lambda: has_check_found_redis_conf(c), "check has found redis.conf")
+    databases = list_databases(c, "h1")
 
     c.kill_redis("h1")
     new = c.wait_settled(but=["h1"])
     eventually(lambda: "trigger=redis-down" in c.hosts["h1"].log(), "svipd has requested the failover")
-    assert databases <= set(info(c, new))
+    assert databases <= list_databases(c, new)
     assert not any("exceeds svipd" in c.hosts[node].log() for node in c.nodes)
