@@ -12,8 +12,10 @@ MASTERS = 30
 SYNC_MS = 35  # Sentinel syncs up to three times for each rewrite of its file
 
 
+@pytest.mark.alone
 @pytest.mark.parametrize("event", ["stop", "power"])
 def test_a_slow_disk_puts_no_sentinel_into_tilt(make_cluster, tmp_path_factory, event):
+    """A Sentinel that stalls must be svipd's fault, so no other test may compete with these 90 servers for the CPU."""
     c = make_cluster(instances=[Instance(f"m{i}", 7000 + i, [f"10.77.0.{100 + i}"]) for i in range(MASTERS)],
                      start=False, probe=False, lease=2, down_after=60000, failover_timeout=180000, log_level="info")
     delay = c.dir / "sync-delay"
