@@ -39,6 +39,7 @@ SWEEP_BY(an_intact_master_gets_the_vip_back_by_consent, 0, 3, 1)
 	start_stopped_sentinels();
 	run(10000);
 	never(FAILOVER);
+	never("could not compare");
 	CHECK(healthy() && holder() == A && lost_writes() == 0);
 }
 
@@ -75,4 +76,112 @@ SWEEP_BY(a_stale_master_that_is_cut_off_stays_unchecked, 0, 5, 1)
 	run(40000);
 	BETWEEN(lost_writes(), 0, 45);
 	CHECK(healthy() && holder() != A);
+}
+
+/* ---- a master that may have lost data ---- */
+
+enum restart_kind { CACHE, OLD_SNAPSHOT, NEW_DIRECTORY, RESTART_KINDS };
+
+static void
+persist_nothing(void)
+{
+	for (int h = A; h <= C; h++)
+		persist(h, EMPTY);
+}
+
+/* Kills the master's Redis while no Sentinel runs, or only its own, and lets it load again. */
+static void
+restart_without_data(enum restart_kind kind, bool own_sentinel_runs, int loading_ms)
+{
+	start(.before = kind == CACHE ? persist_nothing : kind == NEW_DIRECTORY ? aof_on_a : NULL);
+	if (!own_sentinel_runs)
+		crash_sentinel(A);
+	stop_most_sentinels();
+	crash_redis(A);
+	run(200);
+	start_redis(A, kind == OLD_SNAPSHOT ? SNAPSHOT : EMPTY, loading_ms);
+	run(loading_ms);
+}
+
+static void
+check_data_is_saved_after(int away_ms)
+{
+	run(away_ms);
+	never("host.A takes the VIP");
+	never("redis.[BC] drops its data");
+	if (!world->sentinel[A].running)
+		start_sentinel(A);
+	start_stopped_sentinels();
+	run(40000);
+	BETWEEN(lost_writes(), 0, 1);
+	CHECK(healthy() && holder() != A);
+}
+
+SWEEP_BY(sentinels_that_return_after_4_s_save_the_data, 0, RESTART_KINDS - 1, 1)
+{
+	restart_without_data((enum restart_kind)at, false, 0);
+	check_data_is_saved_after(4000);
+}
+
+SWEEP_BY(sentinels_that_return_after_27_s_save_the_data, 0, 2 * RESTART_KINDS - 1, 1)
+{
+	restart_without_data((enum restart_kind)(at % RESTART_KINDS), at >= RESTART_KINDS, 0);
+	check_data_is_saved_after(27000);
+}
+
+STORY(the_wait_for_the_sentinels_begins_after_the_load)
+{
+	restart_without_data(OLD_SNAPSHOT, false, 25000);
+	check_data_is_saved_after(20000);
+}
+
+STORY(a_restart_of_a_peer_does_not_end_the_wait_for_the_sentinels)
+{
+	restart_without_data(OLD_SNAPSHOT, false, 0);
+	run(12000);
+	kill_svipd(B);
+	run(9000);
+	start_svipd(B);
+	check_data_is_saved_after(3000);
+}
+
+/* The snapshot is so recent that a failover to a replica with as much data would be allowed. */
+STORY(a_snapshot_that_lacks_one_second_is_not_intact)
+{
+	start();
+	crash_sentinel(A);
+	stop_most_sentinels();
+	tell_redis(A, "SAVE");
+	run(800);
+	crash_redis(A);
+	run(200);
+	start_redis(A, SNAPSHOT, 0);
+	check_data_is_saved_after(10000);
+}
+
+SWEEP_BY(a_master_that_cannot_be_compared_serves_after_30_s, 0, RESTART_KINDS - 1, 1)
+{
+	restart_without_data((enum restart_kind)at, false, 0);
+	BETWEEN(expect(35000, "host.A takes the VIP"), 30000, 33000);
+	CHECK(count("svipd.A warning: *could not compare") == 1);
+	run(10000);
+	CHECK(holder() == A && fake_redis_last(&world->redis[B])->keys > 0);
+	never(FAILOVER);
+}
+
+SWEEP_BY(status_says_how_to_save_the_data_and_how_to_stop_waiting, 0, 1, 1)
+{
+	restart_without_data(CACHE, at == 1, 0);
+	for (int i = 0; i < 2; i++) { /* with writes paused, and after that pause */
+		run(i == 0 ? 3000 : 12000);
+		SAYS(svipctl_status(A), "the local Redis has restarted, and may lack data");
+		SAYS(svipctl_status(A), "saves the replicas' data*svipctl auto-failover pause");
+		SAYS(svipctl_why(A), "saves the replicas' data");
+	}
+	SAYS(svipctl(A, "auto-failover pause"), SUCCESS);
+	expect(2000, "host.A takes the VIP");
+	SAYS(svipctl(A, "auto-failover resume"), SUCCESS);
+	run(5000);
+	CHECK(holder() == A);
+	SAYS(svipctl_status(A), "!saves the replicas' data");
 }
