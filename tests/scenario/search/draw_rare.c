@@ -260,6 +260,16 @@ master_restarts_without_most_sentinels(struct schedule *s)
 	add(s, spread(3000, 10000), REDIS_RESTART, BIT(A), 100, 2000);
 }
 
+/* Its Redis comes back empty or stale instead, and the Sentinels return a little later. */
+static void
+master_loses_data_without_sentinels(struct schedule *s)
+{
+	persist_alike(s, ONE_OF(EMPTY, SNAPSHOT));
+	s->load_ms = MIN(s->load_ms, 3000);
+	add(s, 0, SENTINEL_CRASH, percent(70) ? replicas(s) | BIT(A) : replicas(s), 12000, 28000);
+	add(s, spread(3000, 6000), REDIS_CRASH, BIT(A), 100, 2000);
+}
+
 bool
 draw_rare(struct schedule *s)
 {
@@ -290,6 +300,7 @@ draw_rare(struct schedule *s)
 		{ final_save_ends_before_the_timeout, true },
 		{ final_save_leaves_the_replicas_behind, false },
 		{ master_restarts_without_most_sentinels, false },
+		{ master_loses_data_without_sentinels, false },
 	};
 	size_t i = (size_t)s->seed % CYCLE;
 

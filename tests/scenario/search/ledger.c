@@ -20,6 +20,9 @@ struct attempt {
 };
 
 static const struct schedule *schedule;
+/* The manual's figure: so long a restarted master that may lack data waits for the Sentinels. */
+enum { SENTINELS_WAIT_MS = 30000 };
+
 static struct ledger {
 	struct outcome outcome;
 	struct takeover next;
@@ -313,6 +316,18 @@ can_get_consent(int h)
 	return schedule->consent && ledger->named == h;
 }
 
+/* A master that has just restarted, and whose files prove nothing, waits for the Sentinels. */
+static bool
+may_use_consent(int h)
+{
+	const struct redis *r = &world->redis[h];
+	bool can_prove = schedule->disk[h] == AOF ||
+	                 (schedule->disk[h] == SNAPSHOT && !schedule->forgets_offset);
+
+	return (can_prove && !ledger->next.source_lost_data) ||
+	       world_ms() - r->started > start_load_ms(schedule, h) + SENTINELS_WAIT_MS;
+}
+
 /*
  * The VIP needs a svipd that is not in maintenance, and that has a majority of the Sentinels or the
  * consent of its peers.
@@ -321,7 +336,7 @@ static bool
 is_unattended(int h)
 {
 	return !world->host[h].running || suffers(h, BIT(MAINTENANCE)) ||
-	       !(reaches_majority(h) || can_get_consent(h));
+	       !(reaches_majority(h) || (can_get_consent(h) && may_use_consent(h)));
 }
 
 /* A master that could serve need not wait for such a leader. */
