@@ -295,7 +295,7 @@ find_worst_rank(const struct plan_facts *f, const struct replica *r)
 	/* 3. A hidden replica has no rank in the list. */
 	if (r->hidden)
 		listed = last;
-	/* 4. An old INFO is certain to be refreshed before the choice. */
+	/* 4. Sentinel refreshes an old INFO before the choice, unless the replica is busy. */
 	if (r->listed.age_ms > REFRESHED_MS)
 		return next;
 	/* 5. Either rank may be the one that counts. */
