@@ -187,7 +187,10 @@ note_stop_order(json_t *answer, const struct servers *s)
 		    advise_removing_order(&s->reversed));
 }
 
-/* If such a Sentinel is also ordered before UNITS_STOP, that unit gives up and lets Redis stop. */
+/*
+ * Notes each Sentinel that is ordered after svipd. If one is also ordered before UNITS_STOP, that
+ * unit gives up and lets Redis stop.
+ */
 static void
 note_sentinel_order(json_t *answer, json_t *units)
 {

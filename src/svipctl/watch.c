@@ -179,7 +179,7 @@ draw_screen(
 	            past = format_part(o, show_history, history);
 	/* The title takes one row, and the cursor another, so that the screen does not scroll. */
 	int room = rows - 2;
-	/* A table that is too long for any layout leaves a third of the rows to the history. */
+	/* An overview that is longer than the screen leaves a third of the rows to the history. */
 	int reserved = overview.lines > room ? at_most(past.lines + 1, room / 3) : 0;
 
 	/* The overview comes first, but leaves a third to the problems. */
