@@ -259,7 +259,7 @@ def request_table(records):
 
 
 def headline(records):
-    """The table of the README, with the better of the two keepalived setups, and the figures for short timeouts."""
+    """The table of the README, with the better of the two keepalived setups, and the figures for a short timeout."""
     def cell(runs):
         if not runs:
             return "–"
@@ -272,11 +272,11 @@ def headline(records):
                   "power", "reboot", "planned", "manager-kill"):
         cells = (cell(scene_runs(records, scene=scene, who=who)) for who in ("svipd", "tuned", "redis-py"))
         text += f"| {HEADLINES.get(scene, SCENES[scene][1])} | {' | '.join(cells)} |\n"
-    short = [scene_runs(records, scene="power", who=who, timing=timing) for timing in ("5s", "3s") for who in ("svipd", "haproxy")]
+    short = [scene_runs(records, scene="power", who=who, timing="5s") for who in ("svipd", "haproxy")]
     if all(short):
         text += ("\nWith a short `down-after-milliseconds`, svipd has little or no lead after a power loss. "
-                 "With a timeout of 5000 ms, clients wait for {} with svipd, and for {} behind HAProxy, a proxy that follows the master.\n"
-                 "With 3000 ms, they wait for {} with svipd, and for {} with HAProxy.\n").format(*(median_outage(runs) + " s" for runs in short))
+                 "With a timeout of 5000 ms, clients wait for {} with svipd, and for {} behind HAProxy, "
+                 "a proxy that follows the master.\n").format(*(median_outage(runs) + " s" for runs in short))
     return text
 
 
