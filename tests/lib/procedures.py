@@ -9,9 +9,10 @@ from contextlib import contextmanager
 import netns
 import pytest
 from automatic import call
-from cluster import REPO
+from cluster import REPO, SENTINEL_PORT
 from machine import Machine
 from netns import eventually
+from resp import pairs
 from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, UID, Protected, Server, needs_systemd, write
 
 PAGES = {name: (REPO / "doc" / name).read_text() for name in ("RUNBOOK.md", "OPERATE.md", "MIGRATE.md")}
@@ -30,6 +31,15 @@ def blocks_of(heading):
 
 
 PREAMBLE = blocks_in(PAGES["RUNBOOK.md"])[0]
+
+
+def password_steps(heading, aclfile=False):
+    """The commands for a server in the first three steps of "Passwords" or "Sentinel's password": a list for each."""
+    page = PAGES["OPERATE.md"]
+    steps = re.split(r"\n\d\. ", page.split(f"# {heading}\n")[1])[1:4]
+    add, use, remove = (re.findall(r"`((?:ACL|CONFIG|SENTINEL) .*?)`", step) for step in steps)
+    save = re.findall(r"With an `aclfile`, end steps 1 and 3 with `(.*?)`", page) if aclfile else []
+    return add + save, use, remove + save
 
 
 def untyped(page, source, inline):
@@ -116,6 +126,17 @@ class Host(Server):
             return " ".join(self.c.svipctl(self.name, "status").stdout.split())
         print(eventually(lambda: re.search(pattern, status()), lambda: f"{pattern} on {self.name}: {status()}", patience=70, every=0.5).string)
 
+    def enters(self, command, new, password, says="OK"):
+        """Types a command of "Passwords" into the client of Redis, with `new` in place of NEW."""
+        self.type("$R-cli", f"^{says}", password=password,
+                  own={"$R-cli": f"echo {shlex.quote(command.replace('NEW', new))} | $R-cli"})
+
+    def enters_at_sentinel(self, command, new, password, says="OK"):
+        """The same for Sentinel."""
+        words = shlex.join(command.replace("NEW", new).split())
+        self.type("env -u REDISCLI_AUTH $R-cli -p 26379", says,
+                  own={**ASKPASS, SENTINEL_PASSWORD: password, "26379": f"26379 {words}"})
+
     def obeys(self):
         """Types the commands for a Sentinel from the first `next:` line."""
         commands = re.findall(rf"{self.product}-cli [^;]*|sleep 1", self.c.status(self.name)["problems"][0]["next"])
@@ -124,9 +145,34 @@ class Host(Server):
             assert "OK" in self.sh(f"echo {SENTINEL_PASSWORD} | {command}") or command == "sleep 1"
 
 
-def begin(make_cluster, product, redis="appendonly yes\n", extra=(), **settings):
+class DefaultUserHost(Host):
+    """Sentinel and svipd log in as the default user, as after the guide for bare hosts."""
+
+    def _install_redis(self, owner, redis="", sentinel=""):
+        Server._install_redis(
+            self, owner, f"requirepass {REDIS_PASSWORD}\nmasterauth {REDIS_PASSWORD}\n{redis}",
+            f"sentinel auth-pass mymaster {REDIS_PASSWORD}\nsentinel down-after-milliseconds mymaster 10000\n"
+            f"requirepass {SENTINEL_PASSWORD}\n{sentinel}")
+
+    def _install_svipd(self, settings):
+        super()._install_svipd(settings)
+        conf = self.root / CONF.lstrip("/")
+        conf.write_text(re.sub("^sentinel-user.*\n", "", conf.read_text(), flags=re.M))
+
+
+class AclFileHost(DefaultUserHost):
+    """Redis and Sentinel keep that user in an `aclfile` each."""
+
+    def _install_redis(self, owner, redis="", sentinel=""):
+        etc = f"etc/{self.product}"
+        super()._install_redis(owner, f"aclfile /{etc}/redis.acl\n{redis}", f"aclfile /{etc}/sentinel.acl\n{sentinel}")
+        for name, password in ("redis", REDIS_PASSWORD), ("sentinel", SENTINEL_PASSWORD):
+            write(self.root / etc / f"{name}.acl", f"user default on >{password} ~* &* +@all\n", *owner)
+
+
+def begin(make_cluster, product, redis="appendonly yes\n", extra=(), kind=Host, **settings):
     c = make_cluster(kind=Protected, start=False, extra=extra)
-    hosts = [c.add(Host(c, name, settings, redis, product)) for name in c.nodes]
+    hosts = [c.add(kind(c, name, settings, redis, product)) for name in c.nodes]
     for host in hosts:
         host.type("svipctl wait-ready")
     call(c, "h1", "SET", "old", "1")
@@ -136,8 +182,8 @@ def begin(make_cluster, product, redis="appendonly yes\n", extra=(), **settings)
 def served(c, *keys):
     """Waits until a client can write, and checks that these keys have survived. Returns the holder."""
     def writes():
-        return "OK" in netns.run(c.hosts["client"].ns, "timeout", "2", "redis-cli", "--no-auth-warning", "-a", REDIS_PASSWORD,
-                                 "-h", c.all_vips()[0], "SET", "probe", "1", check=False)
+        return "OK" in netns.run(c.hosts["client"].ns, "timeout", "2", "redis-cli", "--no-auth-warning",
+                                 "-a", c.redis_password, "-h", c.all_vips()[0], "SET", "probe", "1", check=False)
     eventually(writes, c.describe, patience=40, every=0.5)
     holder, = c.holders()
     assert all(call(c, holder, "EXISTS", key) for key in ("old", *keys))
@@ -154,10 +200,42 @@ def fill(c, name, prefix):
     return keys
 
 
-def whole_again(c, hosts, keys):
-    """All hosts have all keys, and a handover works."""
+def read_settings(c, name):
+    """What Redis and Sentinel on a host must get back from their files, as a set of facts."""
+    with c.redis(name) as r, c.redis(name, SENTINEL_PORT) as s:
+        facts = set(pairs(r.call("CONFIG", "GET", "*")).items())
+        for program, link in ("Redis", r), ("Sentinel", s):
+            for _, user, *rules in map(str.split, link.call("ACL", "LIST")):
+                facts |= {(program, user, rule) for rule in rules if rule != "sanitize-payload"}  # A load adds that.
+    return facts
+
+
+def start_again(c, hosts, *keys):
+    """Stops Redis, Sentinel and svipd on all hosts, and starts them from their files. Nothing may have changed."""
     for host in hosts:
-        host.type("svipctl wait-ready")
+        host.type("svipctl wait-ready 300")
+    holder = served(c, *keys)
+    master_first = sorted(hosts, key=lambda host: host.name != holder)
+    before = {host.name: read_settings(c, host.name) for host in hosts}
+    for host in reversed(master_first):
+        host.sh("systemctl stop svipd $R-sentinel")
+    for host in master_first:  # Redis 7 ignores a stop while it writes its first append-only file.
+        eventually(lambda: not re.search("aof_rewrite_(in_progress|scheduled):1", call(c, host.name, "INFO")),
+                   f"no rewrite is running on {host.name}", every=0.5)
+        host.sh("systemctl stop $R-server")
+    for host in master_first:
+        host.sh("systemctl start $R-server $R-sentinel svipd")
+    for name, facts in before.items():
+        changed = facts ^ read_settings(c, name)
+        assert not changed, f"the restart has changed this on {name}: {sorted(changed)}"
+    for host in hosts:
+        host.type("svipctl wait-ready 300")
+    assert served(c, *keys) == holder
+
+
+def whole_again(c, hosts, keys):
+    """All programs start again, and all hosts have all keys. Only then comes a handover, which rewrites files."""
+    start_again(c, hosts, *keys)
     before = served(c, *keys)
     assert [call(c, host.name, "EXISTS", *keys) for host in hosts] == [len(keys)] * 3
     hosts[0].type("svipctl handover mymaster")

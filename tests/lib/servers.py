@@ -170,15 +170,17 @@ def servers(make_cluster, redis="", **settings):
 
 
 class Protected(Cluster):
-    """Redis and Sentinel have a password each."""
+    """Redis and Sentinel have a password each. A test that changes one also sets it here."""
+
+    redis_password, sentinel_password = REDIS_PASSWORD, SENTINEL_PASSWORD
 
     def redis(self, name, port=6379):
         link = super().redis(name, port)
-        link.call("AUTH", SENTINEL_PASSWORD if port == SENTINEL_PORT else REDIS_PASSWORD)
+        link.call("AUTH", self.sentinel_password if port == SENTINEL_PORT else self.redis_password)
         return link
 
     def writer(self, **options):
-        return super().writer(password=REDIS_PASSWORD, **options)
+        return super().writer(password=self.redis_password, **options)
 
 
 class Debian(Server):

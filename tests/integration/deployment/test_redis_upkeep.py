@@ -13,7 +13,8 @@ from check_notes import cure, notes
 from cluster import REPO
 from netns import eventually, now
 from outages import FailoverWatch
-from procedures import ASKPASS, CONF, PAGES, SAFE, begin, fill, on_hosts, served, untyped, whole_again
+from procedures import (ASKPASS, CONF, PAGES, SAFE, AclFileHost, DefaultUserHost, begin, fill, on_hosts, password_steps,
+                        served, start_again, untyped, whole_again)
 from resp import RespError
 from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, needs_systemd, recipes, servers, write
 
@@ -23,6 +24,7 @@ pytestmark = [pytest.mark.root, needs_systemd]
 @pytest.mark.ci
 def test_every_block_and_every_command_with_a_name_of_redis_is_typed_here():
     source = Path(__file__).read_text() + Path(__file__).with_name("test_runbook.py").read_text()
+    source += (REPO / "tests/lib/procedures.py").read_text()
     assert untyped("OPERATE.md", source, r"[^`\n]+ \$R-[^`\n]+") == []
     for page in "RUNBOOK.md", "OPERATE.md":
         assert re.findall(r"redis-(?:cli|server|sentinel|check)|/(?:etc|lib)/redis", PAGES[page]) == []
@@ -106,6 +108,7 @@ def test_two_backups_are_taken_and_restored(make_cluster, product, redis):
         time.sleep(4)  # auto-failover would have acted
         assert (keys(c), c.holders(), c.epoch()) == ([expected] * 3, {"h1"}, 0)
     assert len([old for old in h1.path(f"/var/lib/{product}").glob("before-restore-*") if any(old.iterdir())]) == 2
+    start_again(c, (h1, h2, h3), "first", "second")
 
     break_replication(c, "h3")
     h3.follows("Take a backup", says="NOMASTERLINK", status=1)
@@ -132,6 +135,7 @@ def test_an_upgrade_costs_one_handover_and_leaves_no_host_with_other_data(make_c
     record("longest pause", writer.outage(since)[0] * 1000)
     with c.redis(master) as r:
         assert writer.lost(r) == 0 and failovers.outage_besides(writer, since) < 2
+    start_again(c, hosts)
 
 
 @on_hosts
@@ -188,6 +192,7 @@ def test_a_backup_that_is_restored_while_everything_is_stopped_stays(make_cluste
     h1.type("svipctl wait-ready 300 && svipctl auto-failover resume")
     time.sleep(4)  # auto-failover would have acted
     assert (keys(c), c.holders(), c.epoch()) == ([["old"]] * 3, {"h1"}, 0)
+    start_again(c, (h1, h2, h3))
 
 
 @on_hosts
@@ -205,6 +210,7 @@ def test_an_edit_of_redis_conf_survives_the_restarts_only_if_it_follows_the_hand
         stored = [f"acllog-max-len {value}" in host.sh("cat /etc/$R/$R.conf") for host in in_turn]
         assert loaded == stored == [True, True, hands_over_first]
     assert c.epoch() == 3
+    start_again(c, hosts)
 
 
 @on_hosts
@@ -230,6 +236,8 @@ def test_a_timer_moves_the_master_back_to_the_preferred_host_unless_that_is_in_m
     writer.wait_writing()
     with c.redis("h1") as r:
         assert writer.lost(r) == 0
+    h1.type("svipctl auto-failover resume")
+    start_again(c, (h1, h2, h3))
 
 
 @on_hosts
@@ -288,10 +296,12 @@ def test_the_append_only_file_is_turned_on_and_a_crash_meanwhile_loses_nothing(m
         host.sh("systemctl start $R-server")
     served(c, *written)
     assert [call(c, name, "CONFIG", "GET", "appendonly")[1] for name in c.nodes] == ["yes"] * 3
+    h1.type("svipctl auto-failover resume")
+    start_again(c, (h1, h2, h3), *written)
 
 
 @on_hosts
-def test_settings_and_passwords_are_changed(make_cluster, product):
+def test_settings_and_the_cluster_key_are_changed(make_cluster, product):
     c, *hosts = begin(make_cluster, product)
     h1, h2, h3 = hosts
     for host in hosts:
@@ -312,17 +322,10 @@ def test_settings_and_passwords_are_changed(make_cluster, product):
         assert all(re.search(f'fence = "?{fence}', host.path(CONF + ".inforce").read_text()) for host in hosts)
     assert (served(c), c.epoch()) == ("h1", 0)
 
-    for old, new in (REDIS_PASSWORD, "another"), ("another", REDIS_PASSWORD):
-        for password, *commands in ((old, "ACL SETUSER default >NEW", "CONFIG REWRITE"), (old, "CONFIG SET masterauth NEW"),
-                                    (new, "CONFIG SET requirepass NEW", "CONFIG REWRITE")):
-            for host in hosts:
-                for command in commands:
-                    assert f"`{command}`" in PAGES["OPERATE.md"]
-                    host.type("$R-cli", "^OK", password=password, own={"$R-cli": f"echo '{command.replace('NEW', new)}' | $R-cli"})
-                if "masterauth" in commands[0]:
-                    host.sh(f"echo {new} >/etc/svipd/redis.password; svipctl reload")
+    key = h1.sh("svipctl keygen").strip()
+    for keys_in_file in (c.key, key), (key, c.key), (key,):  # the three steps of "The cluster key"
         for host in hosts:
-            eventually(lambda: c.svipctl(host.name, "health").returncode == 0, lambda: causes(c, host.name), patience=40, every=1)
+            host.sh(f"printf '%s\\n' {' '.join(keys_in_file)} >/etc/svipd/key; svipctl reload")
     whole_again(c, hosts, ["old"])
 
     h1.path("/root/alerts.yml").write_text((REPO / "doc/alerts.yml").read_text())
@@ -339,13 +342,42 @@ def test_settings_and_passwords_are_changed(make_cluster, product):
     assert served(c) == holder.name
 
 
+with_and_without_aclfile = pytest.mark.parametrize("kind", [DefaultUserHost, AclFileHost], ids=["inline", "aclfile"])
+
+
 @on_hosts
-def test_sentinels_password_is_changed_and_the_last_step_finds_a_host_that_was_missed(make_cluster, product):
-    c, *hosts = begin(make_cluster, product)
-    for host in hosts:  # svipd logs in as the default user, as after the README's steps.
-        host.sh(f"sed -i /^sentinel-user/d {CONF}; svipctl reload")
-    steps = re.split(r"\n\d\. ", PAGES["OPERATE.md"].split("### Sentinel's password")[1])[1:4]
-    add, use, remove = (re.findall(r"`((?:ACL|SENTINEL) .*?)`", step) for step in steps)
+@with_and_without_aclfile
+def test_the_password_of_redis_is_changed_and_each_step_survives_a_restart(make_cluster, product, kind):
+    c, *hosts = begin(make_cluster, product, kind=kind)
+    add, use, remove = password_steps("Passwords", aclfile=kind is AclFileHost)
+    old, new = REDIS_PASSWORD, "k7$Qx&/w#9z!p"
+    for password, says, status in ("it's", "refused", 1), (new, "usable", 0):
+        typed = {"read -rsp": f"read <<<{shlex.quote(password)} -rsp"}
+        hosts[0].follows("Passwords", own=typed, says=says, status=status)
+    for commands in add, use, remove:
+        for host in hosts:
+            for command in commands:
+                if command.startswith("SENTINEL"):
+                    host.enters_at_sentinel(command, new, SENTINEL_PASSWORD)
+                else:
+                    host.enters(command, new, c.redis_password)
+            if commands is use:
+                host.sh(f"echo '{new}' >/etc/svipd/redis.password; svipctl reload")
+        c.redis_password = new
+        start_again(c, hosts)
+    for host in hosts:
+        host.enters("PING", new, old, says="AUTH failed")
+        eventually(lambda: c.svipctl(host.name, "health").returncode == 0, lambda: causes(c, host.name),
+                   patience=40, every=1)
+    hosts[0].type("svipctl handover mymaster")
+    assert served(c) != "h1"
+
+
+@on_hosts
+@with_and_without_aclfile
+def test_sentinels_password_is_changed_and_the_last_step_finds_a_host_that_was_missed(make_cluster, product, kind):
+    c, *hosts = begin(make_cluster, product, kind=kind)
+    add, use, remove = password_steps("Sentinel's password", aclfile=kind is AclFileHost)
 
     def logged_in(password):
         return {**ASKPASS, SENTINEL_PASSWORD: password}
@@ -353,15 +385,15 @@ def test_sentinels_password_is_changed_and_the_last_step_finds_a_host_that_was_m
     def enter(some, password, commands, says="OK"):
         for host in some:
             for command in commands:
-                words = shlex.join(command.replace("NEW", new).split())
-                host.type("env -u REDISCLI_AUTH $R-cli -p 26379", says, own={**logged_in(password), "26379": f"26379 {words}"})
+                host.enters_at_sentinel(command, new, password, says)
 
-    for old, new, missed in (SENTINEL_PASSWORD, "another", hosts[2]), ("another", SENTINEL_PASSWORD, None):
+    for old, new, missed in (SENTINEL_PASSWORD, "another", hosts[2]), ("another", "a-third", None):
         enter(hosts, old, add)
         enter([host for host in hosts if host is not missed], old, use)
         for host in hosts:
             host.sh(f"echo {new} >/etc/svipd/sentinel.password; svipctl reload")
         enter(hosts, new, remove)
+        c.sentinel_password = new
         if missed:
             missed.follows("Sentinel's password", own=logged_in(new), status="[12]")
             enter(hosts, new, add + use + remove)

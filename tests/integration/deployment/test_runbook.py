@@ -12,8 +12,9 @@ from automatic import break_replication, call, causes, firewall, info
 from certificates import Authority
 from cluster import SENTINEL_PORT
 from netns import eventually
-from procedures import ASKPASS, CONF, SAFE, Host, begin, fill, on_hosts, served, untyped, whole_again
-from servers import REDIS_PASSWORD, write
+from procedures import (ASKPASS, CONF, PAGES, SAFE, DefaultUserHost, Host, begin, fill, on_hosts, password_steps,
+                        served, start_again, untyped, whole_again)
+from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, write
 
 
 @pytest.mark.ci
@@ -111,6 +112,10 @@ def test_the_replicas_have_priority_0_and_one_misses_the_failover(make_cluster, 
     h3.reports("still follows a former master")
     h3.repeats("A replica follows a former master", says="^OK.* OK exit")
     eventually(lambda: call(c, "h3", "GET", "probe") and "replica-stranded" not in causes(c, "h3"), "h3 follows h2")
+    call(c, "h3", "ACL", "SETUSER", "sentinel", "+@all")
+    call(c, "h3", "CONFIG", "REWRITE")
+    h1.sh("systemctl start $R-server")
+    start_again(c, (h1, h2, h3))
 
 
 @on_hosts
@@ -291,7 +296,7 @@ def test_two_hosts_are_lost_and_come_back(make_cluster, product, how):
     for host in h2, h1, h3:
         host.type("systemctl start svipd")
     assert served(c, *keys) == "h2"
-    call(c, "h2", "CONFIG", "SET", "min-replicas-to-write", "1")
+    h2.type("$R-cli -e CONFIG SET min-replicas-to-write 1 && $R-cli -e CONFIG REWRITE", "^OK OK")
     for name in c.nodes if how == "new machines" else ():
         with c.redis(name, SENTINEL_PORT) as s:
             s.call("SENTINEL", "RESET", "*")
@@ -333,6 +338,45 @@ def test_a_sentinel_with_a_copied_id_gets_its_own(make_cluster, product):
     h3.repeats("Two Sentinels have the same id")
     eventually(lambda: "sentinel-twin" not in causes(c, "h1"), "the ids differ", patience=30)
     whole_again(c, (h1, h2, h3), ["old"])
+
+
+@on_hosts
+@pytest.mark.parametrize("sentinels", ["running", "failed"])
+def test_sentinels_that_cannot_read_their_files_get_plain_passwords(make_cluster, product, sentinels):
+    c, *hosts = begin(make_cluster, product, kind=DefaultUserHost)
+    unreadable, plain = 'it\'s a "b\\c" $d', "0123456789abcdef" * 2
+    for name in c.nodes:
+        with c.redis(name) as r, c.redis(name, SENTINEL_PORT) as s:
+            for link in r, s:
+                link.call("ACL", "SETUSER", "default", f">{unreadable}")
+            r.call("CONFIG", "REWRITE")
+    for name in c.nodes:
+        with c.redis(name, SENTINEL_PORT) as s:
+            s.call("SENTINEL", "SET", "mymaster", "auth-pass", unreadable)
+            s.call("SENTINEL", "CONFIG", "SET", "sentinel-pass", unreadable)
+    for host in hosts if sentinels == "failed" else ():
+        host.sh("systemctl restart $R-sentinel || :")
+        eventually(lambda: host.says("Start request repeated too quickly"), host.journal, patience=30, every=0.5)
+    for host in hosts if sentinels == "failed" else ():
+        host.repeats("Sentinel cannot read its own file")
+    for name in c.nodes:  # Both passwords have survived the quoting.
+        with c.redis(name, SENTINEL_PORT) as s:
+            assert s.call("SENTINEL", "CONFIG", "GET", "sentinel-pass") == ["sentinel-pass", unreadable]
+        eventually(lambda: c.sentinel_view(name)["flags"] == ["master"], c.describe)
+    hosts[0].type("svipctl wait-ready 300")
+
+    entry = PAGES["RUNBOOK.md"].split("### Sentinel cannot read its own file")[1].split("\n##")[0]
+    for_redis, for_sentinel = re.findall(r"`(SENTINEL .*? NEW)`", entry)
+    for host in hosts:
+        for command in password_steps("Passwords")[0]:
+            host.enters(command, plain, REDIS_PASSWORD)
+        for command in password_steps("Sentinel's password")[0]:
+            host.enters_at_sentinel(command, plain, SENTINEL_PASSWORD)
+    for host in hosts:
+        for command in for_redis, for_sentinel:
+            host.enters_at_sentinel(command, plain, SENTINEL_PASSWORD)
+    assert (served(c), c.epoch()) == ("h1", 0)
+    whole_again(c, hosts, ["old"])
 
 
 @on_hosts
