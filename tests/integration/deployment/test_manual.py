@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""What the manual says about the place of svipd's ACL user and about multicast, and where its blocks stop."""
+"""What the manual says about passwords, the place of svipd's ACL user and multicast, and where its blocks stop."""
 
 import re
 import subprocess
@@ -9,6 +9,7 @@ import netns
 import pytest
 from cluster import REPO, SENTINEL_PORT, server
 from netns import eventually
+from servers import recipes
 
 PASSWORD = "a-password-of-this-test"
 
@@ -60,6 +61,42 @@ def test_the_manual_names_the_multicast_group_that_svipd_joins(make_cluster, fam
     c = make_cluster(hosts=2, family=family, start=False, probe=False)
     c.start_svipd("h1")
     eventually(lambda: group in netns.run(c.hosts["h1"].ns, "ip", "maddr", "show", "dev", "eth0").split(), f"svipd has joined {group}")
+
+
+def run_in_bash(block, typed=""):
+    return subprocess.run(["bash", "-c", block], input=typed, capture_output=True, text=True, timeout=60)
+
+
+@pytest.mark.ci
+def test_passwords_that_sentinel_cannot_read_back_are_refused():
+    guide = recipes("DEPLOY.md", "Redis and Sentinel on bare hosts")[0].partition("apt-get")[0] + ")"
+    change = recipes("OPERATE.md", "Passwords")[0]
+    unusable = "", "a b", " a", "a ", "a\tb", "a\r", "it's", "'a'", 'a"b', "a\\b"
+    for password in *unusable, "#k7$Qx&/w`9`z!p%s*\u00e4":
+        for block, typed in (guide, f"{password}\nplain\n"), (guide, f"plain\n{password}\n"), (change, f"{password}\n"):
+            assert run_in_bash(block, typed).returncode == (password in unusable), (block, typed)
+
+
+def readme_step(number, directory):
+    """A step of the README's setup, with this directory in place of /etc/svipd."""
+    step = next(step for step in (REPO / "README.md").read_text().split("\n\n") if step.startswith(f"# {number}. "))
+    return step.replace("/etc/svipd", str(directory))
+
+
+@pytest.mark.ci
+def test_the_readme_keeps_svipd_conf_if_config_generate_fails(tmp_path):
+    (tmp_path / "svipd.conf").write_text("the running configuration\n")
+    done = run_in_bash("svipctl() { echo half a file; return 1; }\n" + readme_step(2, tmp_path))
+    assert done.returncode == 1
+    assert {file.name: file.read_text() for file in tmp_path.iterdir()} == {"svipd.conf": "the running configuration\n"}
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("refusing", ["10.0.0.12", "10.0.0.13"])
+def test_the_readme_names_a_host_that_has_not_got_the_files(tmp_path, refusing):
+    stand_ins = f"svipd() {{ :; }}; ssh() {{ cat >/dev/null; [ $1 != {refusing} ]; }}\n"
+    done = run_in_bash(stand_ins + readme_step(3, tmp_path))
+    assert (done.returncode, done.stdout) == (1, f"not copied to {refusing}\n")
 
 
 # Nothing is executed under these definitions. Each command only logs itself, and fails if it is the chosen one. The rest

@@ -71,7 +71,8 @@ def follow_the_readme(c, hosts, package, passwords=PASSWORDS):
         shutil.copy(built(package) if isinstance(package, str) else package, host.path("/root"))
         host.sh(install)
         host.sh("cd /usr/share/doc/svipd; ls alerts.yml grafana.json svip.lua RUNBOOK.md /etc/needrestart/conf.d/svipd.conf")
-    at_a_terminal(first, generate, "Sentinel", "Redis", "Sentinel", passwords=passwords)
+    shown = at_a_terminal(first, generate, "Sentinel", "Redis", "Sentinel", passwords=passwords)
+    assert "Password of Redis: \r\nPassword of Sentinel: \r\n" in shown
     write(first.path("/usr/local/bin/ssh"), SSH, mode=0o755)
     first.sh(copy)
     for name in ("h2", "h3"):
@@ -81,6 +82,17 @@ def follow_the_readme(c, hosts, package, passwords=PASSWORDS):
         host.sh(start)
     hosts["h2"].sh(look)
     return handover
+
+
+def reboot_in_turn(c, hosts):
+    """The step of the checklist that shows that all three programs start again."""
+    for host in hosts.values():
+        boots = host.boots
+        subprocess.run(host.shell(recipes("DEPLOY.md", "Rolling reboots")[0]), timeout=700)  # It may end the shell.
+        eventually(lambda: host.boots > boots and c.status(host.name), f"{host.name} is back", every=0.5, patience=180)
+        host.sh("svipctl wait-ready 300", timeout=320)
+        assert host.sh("systemctl is-active $R-server $R-sentinel svipd").split() == ["active"] * 3
+        assert notes(host) == []
 
 
 on_systems = pytest.mark.parametrize("system, package", [("soak/host", "deb/svipd_*.deb"), ("soak/host13", "soak/build13/deb/svipd_*.deb")],
@@ -206,6 +218,7 @@ def test_a_cluster_that_has_followed_the_checklist_gets_no_note(make_cluster):
     for host in hosts.values():
         host.sh("svipctl wait-ready")
         assert notes(host) == [] and host.core_limit() == "1"
+    reboot_in_turn(c, hosts)
 
 
 def package_for(system, directory):
@@ -218,24 +231,30 @@ def package_for(system, directory):
     return directory / package.name
 
 
+# The unit of Redis' own package has Type=notify, like Debian's, but does not pass --supervised.
+UPSTREAM_SENTINEL = "[Service]\nExecStart=\nExecStart=/usr/bin/{product}-sentinel /etc/{product}/sentinel.conf\n"
+
+
 @pytest.mark.parametrize("product", ["redis", "valkey"])
-def test_bare_hosts_that_have_followed_the_manual_get_no_note(make_cluster, product):
+def test_bare_hosts_that_have_followed_the_manual_get_no_note_and_start_again(make_cluster, product):
     c = make_cluster(kind=Protected, start=False)
     hosts = {name: c.add(Bare(c, name, product)) for name in c.nodes}
     h1, h2, h3 = hosts.values()
     setup, look = map(here, recipes("DEPLOY.md", "Redis and Sentinel on bare hosts"))
-    setup = setup.replace("R=redis", f"R={product}")
-    passwords = {"Redis": "it's $HOME `and` #1!", "Sentinel": "a%s & b"}
+    setup, look = setup.replace("R=redis", f"R={product}"), look.replace("redis-", f"{product}-")
+    passwords = {"Redis": "#1!$HOME`and`/", "Sentinel": "a%s&b"}
 
     def set_up(host, status=0, **mistyped):
         return at_a_terminal(host, setup, "Redis", "Sentinel", passwords=passwords | mistyped, status=status)
-    for unusable in "", 'a"b':
+    for unusable in "", 'a"b', "it's", "two words":
         assert "\nuse no empty password" in set_up(h1, status=1, Redis=unusable)
     assert h1.sh("command -v $R-server || :") == ""
     set_up(h1)
     h2.sh("apt-get update; apt-get install -y $R-server; $R-cli -n 1 SET key value", timeout=300)
     assert "\nRedis is down, or has data or a password" in set_up(h2, status=1)
     assert h2.sh("$R-cli -n 1 DEL key").strip() == "1"
+    write(h2.path(f"/etc/systemd/system/{product}-sentinel.service.d/upstream.conf"),
+          UPSTREAM_SENTINEL.format(product=product))
     set_up(h2)
     set_up(h3, Redis="mistyped")
     h3.sh("apt-get purge -y $R-tools")
@@ -258,6 +277,7 @@ def test_bare_hosts_that_have_followed_the_manual_get_no_note(make_cluster, prod
     before = h1.sh(state)
     assert "\nRedis is down, or has data or a password" in set_up(h1, status=1, Redis="another")
     assert h1.sh(state) == before
+    reboot_in_turn(c, hosts)
 
 
 def test_a_rolling_reboot_hands_over_and_is_refused_while_another_host_is_missing(make_cluster):
