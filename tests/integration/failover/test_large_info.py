@@ -37,9 +37,11 @@ def list_databases(c, node):
     return set(re.findall(r"^db\d+", read_section(c, node, "keyspace"), re.M))
 
 
-def has_check_found_redis_conf(c):
-    files = json.loads(c.svipctl("h1", "-j", "check").stdout)
-    return files["redis_without_file"] == [] and len(files["redis_files"] + files["redis6_files"]) == 1
+def read_checked_files(c):
+    """Returns the files that `check` has found, and the servers that name none; or None if Redis has not answered."""
+    reply = json.loads(c.svipctl("h1", "-j", "check").stdout)
+    files, without_file = reply["redis_files"] + reply["redis6_files"], reply["redis_without_file"]
+    return (files, without_file) if files or without_file else None
 
 
 @pytest.mark.parametrize("section, fill", [pytest.param("keyspace", fill_keyspace, marks=pytest.mark.ci), ("errorstats", fill_errorstats)])
@@ -53,7 +55,8 @@ def test_a_master_with_a_large_info_is_replaced_after_a_crash(make_cluster, sect
     for node in c.nodes:
         ready = c.svipctl(node, "wait-ready", timeout=90)
         assert ready.returncode == 0, ready.stdout + ready.stderr
-    eventually(lambda: has_check_found_redis_conf(c), "check has found redis.conf")
+    files, without_file = eventually(lambda: read_checked_files(c), "Redis on h1 answers the check")
+    assert without_file == [] and len(files) == 1
     databases = list_databases(c, "h1")
 
     c.kill_redis("h1")
