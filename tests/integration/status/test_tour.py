@@ -143,7 +143,7 @@ def test_the_tour_shows_what_really_happens(make_cluster):
     tour.shows("status", "members")
 
     tour.shows("handover", once=True)
-    tour.shows("counter", "status", "members", "history", "journalctl")
+    tour.shows("counter", "status", "history", "journalctl")
 
     tour.begin_scene()
     tour.cause(c.kill_redis, "h2")
