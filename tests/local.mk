@@ -214,6 +214,7 @@ unit_tests = \
 	%D%/unit/test_channel_listen \
 	%D%/unit/test_heartbeat_io \
 	%D%/unit/test_difference \
+	%D%/unit/test_aof_damage \
 	%D%/unit/test_durability \
 	%D%/unit/test_endpoint \
 	%D%/unit/test_expedite \

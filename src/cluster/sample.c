@@ -23,6 +23,7 @@ keep(int instance, svip_ms asked, const struct replication_info *info)
 	if (info->run_id[0] == '\0')
 		return;
 	redis_record_note(&slot_of(instance)->redis, FACT_RUN_ID, run_id, asked);
+	aof_damage_observe(&slot_of(instance)->aof_damage, info, asked);
 	if (run_id != m->run_id[0])
 		memmove(&m->run_id[1], &m->run_id[0], sizeof(m->run_id) - sizeof(m->run_id[0]));
 	m->run_id[0] = run_id;

@@ -205,6 +205,23 @@ cause_redis_replica(struct cause *c)
 	        : "");
 }
 
+bool
+cause_aof_write_error(struct cause *c)
+{
+	const struct aof_damage *d = &c->slot->aof_damage;
+
+	if (!aof_damage_threatens_start(d))
+		return false;
+	c->local = true;
+	cause_next(c, "follow \"A disk was full\" in RUNBOOK.md%s",
+	    c->slot->redis.refused
+	        ? ""
+	        : " before Redis restarts; its BGREWRITEAOF replaces the file without loss");
+	return cause_say(c,
+	    "%s: the local Redis, %s, may be unable to start again: a write to its append-only file failed %s ago, which can leave a hole in that file",
+	    c->conf->name, text_host(&c->conf->redis), text_age(c->report->now - d->error_at));
+}
+
 /* ---- the interface and the addresses ---- */
 
 bool

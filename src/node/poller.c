@@ -4,6 +4,7 @@
 
 #include "cluster/master.h"
 #include "protect/restart_check.h"
+#include "runtime/context.h"
 #include "timeline_share.h"
 
 enum {
@@ -13,13 +14,23 @@ enum {
 	SLOW_MS = 16000,
 };
 
+/* A rewrite repairs the file only if it begins after the error, so the order must be seen. */
+static bool
+awaits_aof_repair(int instance)
+{
+	const struct slot *slot = slot_of(instance);
+
+	return slot->redis.aof == AOF_FAILING || aof_damage_threatens_start(&slot->aof_damage);
+}
+
 static svip_ms
 interval_ms(int instance)
 {
 	if (timeline_share_is_source(instance) || max_loss_watch_limit(instance) != 0 ||
 	    relink_is_wanted(instance) || repoint_is_likely(instance))
 		return FAST_MS;
-	if (loss_watch_is_tracking(instance) || move_log_wants_samples(instance))
+	if (loss_watch_is_tracking(instance) || move_log_wants_samples(instance) ||
+	    awaits_aof_repair(instance))
 		return HISTORY_MS;
 	return repoint_is_unsure(instance) ? SLOW_MS : SVIP_NEVER;
 }

@@ -317,6 +317,10 @@ class RealServers(Servers):
         else:
             mark.unlink()
 
+    def _fail_rewrites(self, name, fail):
+        """A rewrite's child calls fsync(), while its parent calls only fdatasync()."""
+        self._fill_disk(name, fail)
+
     def _power_off(self, name, _):
         self.c.power_off(name)
 

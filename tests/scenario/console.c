@@ -93,6 +93,8 @@ act(const struct words *w, int h, int n)
 		r->transfer_ms = n;
 	else if (words_are(w, "rewrite_ms"))
 		r->rewrite_ms = n;
+	else if (words_are(w, "fail_rewrites"))
+		r->rewrite_fails = n;
 	else if (words_are(w, "final_save_ms"))
 		r->final_save_ms = n;
 	else if (words_are(w, "load_ms"))

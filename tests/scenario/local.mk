@@ -15,6 +15,7 @@ scenario_stories = \
 	%D%/test_expedite.c \
 	%D%/test_final_save.c \
 	%D%/test_following.c \
+	%D%/test_full_disk.c \
 	%D%/test_forced.c \
 	%D%/test_request.c \
 	%D%/test_max_loss.c \

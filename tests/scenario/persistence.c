@@ -79,6 +79,8 @@ fake_persistence_stop_aof(struct redis *r)
 static void
 begin_rewrite(struct redis *r)
 {
+	r->rewrites += r->aof;
+	r->new_aof_hole = r->aof_error;
 	r->rewrite_began = world_ms();
 	r->rewrite_end = world_ms() + r->rewrite_ms;
 }
@@ -95,6 +97,7 @@ end_rewrite(struct redis *r)
 	r->rewrite = NO_REWRITE;
 	if (r->rewrite_failed)
 		return;
+	r->aof_hole = r->new_aof_hole;
 	r->aof_base_keys = fake_redis_last(r)->keys;
 	r->aof_changes = 0;
 }
@@ -102,12 +105,11 @@ end_rewrite(struct redis *r)
 void
 fake_persistence_rewrite_aof(struct redis *r)
 {
-	if (r->aof && r->rewrite_ms > 0) {
+	begin_rewrite(r);
+	if (r->aof && r->rewrite_ms > 0)
 		r->rewrite = r->aof_stopped ? FIRST_REWRITE : ROUTINE_REWRITE;
-		begin_rewrite(r);
-	} else {
+	else
 		end_rewrite(r);
-	}
 	r->aof_stopped = false;
 }
 
@@ -149,6 +151,7 @@ load(struct redis *r, enum disk disk)
 		    disk == AOF && r->estimates_offset ? d->write[i].offset / 2 : 0;
 	r->aof = disk == AOF;
 	r->aof_stopped = r->aof_error = r->rewrite_failed = false;
+	r->aof_hole = false; /* unlike Redis, the fake starts in spite of one */
 	r->rewrite = NO_REWRITE;
 	r->changes = r->aof ? r->aof_changes : 0;
 	r->needs_full_sync = !has_position;
@@ -182,6 +185,7 @@ fake_persistence_start(int h, enum disk disk, int loading_ms)
 	r->file.new_password = false;
 	r->link = LINK_DOWN;
 	r->unread = r->saves = 0;
+	r->rewrites = 0;
 	r->refused_misconf = r->refused_oom = r->refused_noreplicas = r->refused_noperm = 0;
 	r->refused_logins = 0;
 	r->in_failover = false;

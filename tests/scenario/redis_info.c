@@ -123,9 +123,10 @@ persistence(const struct redis *r, struct reply *text)
 	reply_raw(text, "aof_current_rewrite_time_sec:%lld\r\naof_last_bgrewrite_status:%s\r\n",
 	    r->rewrite != NO_REWRITE ? (long long)(world_ms() - r->rewrite_began) / 1000 : -1,
 	    r->rewrite_failed ? "err" : "ok");
+	reply_raw(text, "aof_rewrites:%u\r\n", r->rewrites);
 	if (r->aof)
-		reply_raw(
-		    text, "aof_current_size:%u\r\n", 89 + 40 * (r->aof_base_keys + r->aof_changes));
+		reply_raw(text, "aof_current_size:%u\r\naof_base_size:%u\r\n",
+		    89 + 40 * (r->aof_base_keys + r->aof_changes), 89 + 40 * r->aof_base_keys);
 }
 
 static void

@@ -349,6 +349,7 @@ a_replica_must_be_able_to_write_its_files(void **state)
 	static char yes[] = "yes";
 
 	GRADE((pair.disk_error = true, replica.info.aof_error = true), REFUSES_WRITES);
+	says("replica-disk", "cannot write its AOF file", "A disk was full");
 	GRADE(pair.disk_error = true, DOUBT); /* stop-writes-on-bgsave-error is unknown */
 	GRADE((pair.disk_error = true, replica.setting[PROFILE_STOP_WRITES] = yes), REFUSES_WRITES);
 	says("replica-disk", "cannot write its RDB file", "BGSAVE");

@@ -457,6 +457,19 @@ the_error_of_a_disabled_append_only_file_is_ignored(void **state)
 }
 
 static void
+only_a_multipart_append_only_file_has_a_count_of_rewrites(void **state)
+{
+	const struct replication_info *info = info_with("aof_enabled:1\r\naof_rewrites:3\r\n"
+	                                                "aof_base_size:89");
+
+	assert_true(info->aof_multipart && info->aof_rewrites == 3 && info->aof_base_size == 89);
+	assert_true(info_with("aof_enabled:1\r\naof_rewrites:0")->aof_multipart);
+	assert_false(info_with("aof_enabled:1\r\naof_rewrite_in_progress:0")->aof_multipart);
+	assert_true(info_with("aof_enabled:1\r\naof_last_bgrewrite_status:ok")->aof_rewrite_ok);
+	assert_false(info_with("aof_enabled:1\r\naof_last_bgrewrite_status:err")->aof_rewrite_ok);
+}
+
+static void
 loaded_and_expired_keys_are_counted(void **state)
 {
 	assert_true(info_with("rdb_last_load_keys_loaded:0\r\nexpired_keys:1")->no_keys_loaded);
@@ -779,6 +792,7 @@ main(void)
 		cmocka_unit_test(dead_replicas_never_displace_live_ones),
 		cmocka_unit_test(a_plain_info_tells_what_a_redis_has),
 		cmocka_unit_test(the_error_of_a_disabled_append_only_file_is_ignored),
+		cmocka_unit_test(only_a_multipart_append_only_file_has_a_count_of_rewrites),
 		cmocka_unit_test(loaded_and_expired_keys_are_counted),
 		cmocka_unit_test(the_masters_info_is_read_from_sentinels_cache),
 		cmocka_unit_test(verdicts_are_read),

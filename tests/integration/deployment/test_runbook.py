@@ -14,6 +14,7 @@ from cluster import SENTINEL_PORT
 from netns import eventually
 from procedures import (ASKPASS, CONF, PAGES, SAFE, DefaultUserHost, Host, begin, fill, on_hosts, password_steps,
                         served, start_again, untyped, whole_again)
+from resp import pairs
 from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, write
 
 
@@ -701,6 +702,109 @@ def test_redis_starts_again_when_the_included_user_is_removed(make_cluster, prod
         host.follows("Restart Redis everywhere")
     assert all("app" in call(c, name, "ACL", "USERS") for name in c.nodes)
     whole_again(c, hosts, keys)
+
+
+class SmallDiskHost(Host):
+    def _install_redis(self, owner, redis="", sentinel=""):
+        super()._install_redis(owner, redis, sentinel)
+        write(self.root / "etc/fstab", f"none /var/lib/{self.product} tmpfs size=4m,uid={owner[0]},gid={owner[1]}\n")
+
+    def leave_tmpfs(self) -> None:
+        """Makes the next boot find Redis' present files, which a power cut would otherwise erase."""
+        self.sh("rm /etc/fstab; mkdir /below; mount --bind /var/lib /below; cp -a /var/lib/$R /below")
+
+
+# It is longer than a page, so that its write is cut short. Parts of it look like a hole and like the file's syntax.
+BINARY = "\r\n\0\0$3\r\n\0*1\r\n" * 400
+
+
+def overflow_disks(c, hosts, key):
+    """Writes the key while these disks are full, and keeps them so until svipd has noticed."""
+    holder = served(c)
+    for host in hosts:
+        host.sh("! cat /dev/zero >/var/lib/$R/junk")
+    call(c, holder, "SET", key, BINARY)
+    for host in hosts:
+        host.reports("unable to start again")
+
+
+def damage_all_files(make_cluster, product):
+    """Leaves a hole on each host, and a failover that no file has recorded. Returns the new master's host first."""
+    settings = "appendonly yes\nreplica-ignore-disk-write-errors yes\n"
+    c, *hosts = begin(make_cluster, product, settings, kind=SmallDiskHost)
+    for host in hosts:
+        eventually(lambda: info(c, host.name)["aof_rewrite_in_progress"] == "0", "the first file is written")
+        call(c, host.name, "BGREWRITEAOF")
+        eventually(lambda: info(c, host.name)["aof_rewrite_in_progress"] == "0", "the file is rewritten")
+        host.sh("chmod -R a-w /etc/$R")
+    overflow_disks(c, hosts[:1], "first")
+    eventually(lambda: c.holders() - {"h1"}, "the master has moved", patience=40)
+    hosts[0].sh("rm /var/lib/$R/junk")
+    eventually(lambda: info(c, "h1").get("master_link_status") == "up", "h1 is a replica", patience=60, every=0.5)
+    overflow_disks(c, hosts[1:], "second")
+    for host in hosts:
+        host.sh("rm -f /var/lib/$R/junk; chmod -R u+w /etc/$R")
+    for host in hosts:
+        host.type("svipctl wait-ready 300")
+    holder = served(c)
+    return c, sorted(hosts, key=lambda host: host.name != holder), ["first", "second", *fill(c, holder, "later")]
+
+
+def read_epochs(c):
+    epochs = set()
+    for name in c.nodes:
+        with c.redis(name, SENTINEL_PORT) as s:
+            epochs.add(pairs(s.call("SENTINEL", "MASTER", "mymaster"))["config-epoch"])
+    return epochs
+
+
+def warnings_of_check(host):
+    rows = json.loads(host.sh("svipctl -j check || true"))["checks"]
+    return {row["name"] for row in rows if row["verdict"] != "ok"} & {"aof-write-error"}
+
+
+@on_hosts
+def test_the_files_are_written_again_after_a_full_disk(make_cluster, product):
+    c, hosts, keys = damage_all_files(make_cluster, product)
+    assert "aof-write-error" in warnings_of_check(hosts[0])
+    for host in hosts * 2:
+        eventually(lambda: info(c, host.name)["aof_rewrite_in_progress"] == "0", "no rewrite is running")
+        host.follows("A disk was full", own=ASKPASS)
+        eventually(lambda: c.svipctl(host.name, "health").returncode == 0, lambda: causes(c, host.name), patience=40)
+        assert not warnings_of_check(host)
+    whole_again(c, hosts, keys)
+
+
+@on_hosts
+def test_redis_starts_again_after_a_full_disk_and_a_power_cut(make_cluster, product):
+    c, hosts, keys = damage_all_files(make_cluster, product)
+    master, *others = hosts
+    for host in hosts:
+        host.leave_tmpfs()
+    for host in hosts:
+        host.switch_off()
+    for host in hosts:
+        host.switch_on()
+    for host in hosts:
+        eventually(lambda: "Bad file format" in host.journal(), f"Redis fails on {host.name}", every=0.5)
+    master.follows("A disk was full", 1, status=1)
+    master.sh("test -d /var/lib/$R/appendonlydir")
+
+    master.repeats("A disk was full", 2)
+    assert info(c, master.name)["role"] == "slave"
+    for host in hosts:
+        host.type("systemctl stop $R-sentinel")
+    master.type("$R-cli -e REPLICAOF NO ONE && $R-cli -e CONFIG REWRITE")
+    own = {"10.0.0.12": c.address(master.name)}
+    for host in hosts:
+        host.follows("No Redis is a master", own=own)
+    eventually(lambda: len(read_epochs(c)) == 1, "the Sentinels, which were started in turn, agree on the epoch")
+    assert served(c, *keys) == master.name
+    for host in others:
+        host.repeats("A disk was full", 1)
+        host.type("$R-cli -e REPLICAOF 10.0.0.12 6379 && $R-cli -e CONFIG REWRITE", own=own)
+    whole_again(c, hosts, keys)
+    assert [call(c, host.name, "GET", "second") for host in hosts] == [BINARY] * 3
 
 
 def name_its_own_redis(c, host):

@@ -50,7 +50,7 @@ UNPLAYABLE = [
     (REDIS_6, "a master of Redis 6.2 restores no offset from its snapshot",
      ["keys_expire_only_on_a_master", "shutdown_waits_for_a_replica_and_saves"]),
     (REDIS_6, "Redis 6.2 neither reports the keys that it has loaded, nor has an append-only file in several parts",
-     ["crash_during_the_first_append_only_file"]),
+     ["crash_during_the_first_append_only_file", "only_a_rewrite_that_succeeds_makes_a_new_base_file"]),
 ]
 
 
@@ -394,6 +394,22 @@ def crash_during_the_first_append_only_file(s):
     s.do("lock_out", "B", True)  # the master does not notice, because the forked child keeps the socket open
     restart(s, "B")
     s.see("has the old file", [s.info("B")[field] == before[field] for field in ("aof_current_size", "db0")])
+
+
+@sequence(sentinels=False)
+def only_a_rewrite_that_succeeds_makes_a_new_base_file(s):
+    s.do("use_aof", "A")
+    for fails in True, False:
+        s.see_call("A", f"SET {2001 + fails} x;SET 1 again;SET 1 again")
+        before = s.info("A")
+        s.do("fail_rewrites", "A", fails)
+        s.see_call("A", "BGREWRITEAOF")
+        s.until_info("A", aof_rewrite_in_progress=0)
+        after = s.info("A")
+        s.see("status", after["aof_last_bgrewrite_status"])
+        s.see("more rewrites", int(after["aof_rewrites"]) - int(before["aof_rewrites"]))
+        s.see("the base has another size", after["aof_base_size"] != before["aof_base_size"])
+        s.see("the file has shrunk", int(after["aof_current_size"]) < int(before["aof_current_size"]))
 
 
 @sequence(sentinels=False)

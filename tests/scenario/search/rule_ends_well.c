@@ -140,6 +140,14 @@ warns_of_difference(const struct schedule *s, const char *health)
 	return false;
 }
 
+/* Does as an operator who is rightly warned of a hole. The warning must then end. */
+static void
+repair_aof(int h, const char *health)
+{
+	if (world->redis[h].aof_hole && warns_of(health, "a write to its append-only file failed"))
+		tell_redis(h, "BGREWRITEAOF");
+}
+
 static const char *
 inspect_health(const struct schedule *s)
 {
@@ -150,6 +158,7 @@ inspect_health(const struct schedule *s)
 		if (answer == NULL || strstr(answer, "SVIPD OK") != NULL ||
 		    warns_of_difference(s, answer))
 			continue;
+		repair_aof(h, answer);
 		if (warns_of(answer, "Sentinel will not start another") && sentinel_is_delayed())
 			verdict_broken(ENDS_WELL, SENTINEL_DELAYED, "%s", answer);
 		else if (leader_is_stuck(answer, s->sentinel_names))
