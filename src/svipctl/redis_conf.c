@@ -6,7 +6,6 @@
 #include "redis_conf.h"
 
 #include <assert.h>
-#include <ctype.h>
 #include <errno.h>
 #include <glob.h>
 #include <limits.h>
@@ -17,10 +16,8 @@
 
 #include <svip/settings.h>
 
+#include "redis_file.h"
 #include "util/text.h"
-
-/* Redis names the first file, and each file names the next, so nothing else limits the work. */
-enum { DEPTH_MAX = 16, FILES_MAX = 4096, FILE_BYTES_MAX = 64 << 20 };
 
 #define WILDCARDS "*?["
 
@@ -48,50 +45,6 @@ struct scan {
 	/* Clauses about the first finding of each kind, or "". */
 	char duplicate[TEXT_MAX], role[TEXT_MAX], shared[TEXT_MAX], unread[TEXT_MAX];
 };
-
-/* ---- the words of a line, as sdssplitargs() in Redis' sds.c splits them ---- */
-
-/* Decodes what follows a backslash between double quotes, and moves *at past it. */
-static char
-read_escape(const char **at)
-{
-	static const char letters[] = "nrtba", controls[] = "\n\r\t\b\a";
-	const char *p = (*at)++, *letter = strchr(letters, *p);
-
-	if (*p == 'x' && isxdigit((unsigned char)p[1]) && isxdigit((unsigned char)p[2])) {
-		*at += 2;
-		return (char)strtol((char[]){ p[1], p[2], '\0' }, NULL, 16);
-	}
-	return letter != NULL ? controls[letter - letters] : *p;
-}
-
-/* Copies the next word without its quotes, and moves *at past it. A long word is cut. */
-static void
-read_word(const char **at, char word[PATH_MAX])
-{
-	char quote = '\0';
-	size_t n = 0;
-
-	while (isspace((unsigned char)**at))
-		(*at)++;
-	while (**at != '\0' && (quote != '\0' || !isspace((unsigned char)**at))) {
-		char c = *(*at)++;
-
-		if (c == quote)
-			break;
-		if (quote == '\0' && (c == '"' || c == '\'')) {
-			quote = c;
-			continue;
-		}
-		if (c == '\\' && quote == '"' && **at != '\0')
-			c = read_escape(at);
-		else if (c == '\\' && quote == '\'' && **at == '\'')
-			c = *(*at)++;
-		if (n < PATH_MAX - 1)
-			word[n++] = c;
-	}
-	word[n] = '\0';
-}
 
 /* ---- paths ---- */
 
@@ -136,23 +89,6 @@ change_directory(struct scan *s, const char *path)
 
 /* ---- files ---- */
 
-/* Opens a regular file. Anything else could block or never end. Returns NULL and sets *why. */
-static FILE *
-open_file(const char *path, const char **why)
-{
-	struct stat st;
-	FILE *file;
-
-	if (stat(path, &st) == 0 && (!S_ISREG(st.st_mode) || st.st_size > FILE_BYTES_MAX)) {
-		*why = S_ISREG(st.st_mode) ? "it is too large" : "it is not a regular file";
-		return NULL;
-	}
-	file = fopen(path, "re");
-	if (file == NULL)
-		*why = strerror(errno);
-	return file;
-}
-
 /* Returns the first server that rewrites this file, or -1. */
 static int
 find_rewriter(const struct check *c, const struct stat *st)
@@ -192,8 +128,8 @@ scan_line(struct scan *s, const char *path, int number, const char *line)
 	char directive[PATH_MAX], argument[PATH_MAX];
 	bool user, module;
 
-	read_word(&line, directive);
-	read_word(&line, argument);
+	redis_file_read_word(&line, directive);
+	redis_file_read_word(&line, argument);
 	if (argument[0] == '\0')
 		return;
 	user = strcasecmp(directive, "user") == 0;
@@ -219,7 +155,9 @@ static bool
 scan_file(struct scan *s, const char *path)
 {
 	const char *why = "the includes are too many, or form a loop";
-	FILE *file = s->depth <= DEPTH_MAX && s->files++ < FILES_MAX ? open_file(path, &why) : NULL;
+	FILE *file = s->depth <= REDIS_FILE_DEPTH_MAX && s->files++ < REDIS_FILES_MAX
+	                 ? redis_file_open(path, &why)
+	                 : NULL;
 	char *line = NULL;
 	size_t size = 0;
 
@@ -431,7 +369,7 @@ check_neighbours(struct check *c, const struct redis_conf_server *servers, int i
 	}
 	rc = glob(
 	    text_of("%s/*.conf", escape_wildcards(text_of("%.*s", length, path))), 0, NULL, &found);
-	for (size_t k = 0; rc == 0 && k < found.gl_pathc && k < FILES_MAX; k++) {
+	for (size_t k = 0; rc == 0 && k < found.gl_pathc && k < REDIS_FILES_MAX; k++) {
 		if (!is_rewritten(c, found.gl_pathv[k]) && scan_main_file(&s, c, found.gl_pathv[k]))
 			report_shared(c, &s, found.gl_pathv[k]);
 	}
