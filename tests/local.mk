@@ -134,6 +134,7 @@ fuzz_targets = \
 	%D%/fuzz/fuzz_priorities \
 	%D%/fuzz/fuzz_rtnl \
 	%D%/fuzz/fuzz_sentinel \
+	%D%/fuzz/fuzz_sentinel_conf \
 	%D%/fuzz/fuzz_show
 check_PROGRAMS += $(fuzz_targets)
 noinst_HEADERS += %D%/fuzz/fuzz.h
@@ -171,6 +172,8 @@ TESTS += %D%/fuzz/check.sh
 %C%_fuzz_fuzz_rtnl_LDADD = $(SVIPD_LIBS)
 %C%_fuzz_fuzz_sentinel_SOURCES = %D%/fuzz/fuzz_sentinel.c %D%/fuzz/replay.c
 %C%_fuzz_fuzz_sentinel_LDADD = $(SVIPD_LIBS)
+%C%_fuzz_fuzz_sentinel_conf_SOURCES = %D%/fuzz/fuzz_sentinel_conf.c %D%/fuzz/replay.c
+%C%_fuzz_fuzz_sentinel_conf_LDADD = $(SVIPCTL_LIBS)
 %C%_fuzz_fuzz_show_SOURCES = %D%/fuzz/fuzz_show.c %D%/fuzz/replay.c
 %C%_fuzz_fuzz_show_LDADD = $(SVIPCTL_LIBS)
 
@@ -273,6 +276,7 @@ unit_tests = \
 	%D%/unit/test_sdnotify \
 	%D%/unit/test_crypto \
 	%D%/unit/test_sentinel \
+	%D%/unit/test_sentinel_conf \
 	%D%/unit/test_sentinel_reply \
 	%D%/unit/test_realtime \
 	%D%/unit/test_surplus \
@@ -314,6 +318,7 @@ check_LIBRARIES = %D%/unit/libcounted.a
 %C%_unit_libcounted_a_CFLAGS = $(AM_CFLAGS) -fsanitize-coverage=trace-pc
 %C%_unit_test_causes_LDADD = %D%/unit/libcounted.a libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
 %C%_unit_test_redis_conf_LDADD = libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
+%C%_unit_test_sentinel_conf_LDADD = libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
 %C%_unit_test_svipctl_LDADD = $(SVIPCTL_LIBS) $(CMOCKA_LIBS)
 noinst_HEADERS += \
 	%D%/unit/conf_temp.h \

@@ -13,6 +13,7 @@
 #include "runtime/host_names.h"
 #include "runtime/ipc_server.h"
 #include "setup.h"
+#include "vip/vip.h"
 #include "wire/readiness_reply.h"
 
 enum {
@@ -24,7 +25,8 @@ enum {
 static struct reader {
 	struct probe probe;
 	bool runs, sentinel;
-	int server; /* in set->node or set->sentinel */
+	bool needs_info; /* it is a Sentinel on this host, and has not been asked for INFO yet */
+	int server;      /* in set->node or set->sentinel */
 	int instance;
 } readers[SVIP_NODES_MAX + SVIP_SENTINELS_MAX];
 enum { READERS = sizeof(readers) / sizeof(readers[0]) };
@@ -96,11 +98,38 @@ on_sentinel(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms ask
 }
 
 static void
+on_sentinel_info(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	const struct reader *r = ((struct probe *)ctx)->ctx;
+	struct setup_sentinel *s = &ipc_server_snapshot()->setup_sentinel[r->server];
+
+	if (reply == NULL)
+		return;
+	(void)config_reply_file(reply, s->config_file, sizeof(s->config_file));
+	(void)config_reply_field(reply, "process_id", s->pid, sizeof(s->pid));
+	s->valkey = config_reply_field(reply, "valkey_version", s->version, sizeof(s->version));
+	if (!s->valkey)
+		(void)config_reply_field(reply, "redis_version", s->version, sizeof(s->version));
+}
+
+static bool
+is_local(const struct svip_host *host)
+{
+	struct svip_addr addr;
+
+	return svip_host_addr(host, &addr) &&
+	       (svip_addr_loopback(&addr) || vip_local_on(&addr) != 0);
+}
+
+static void
 ask(struct probe *p)
 {
-	const struct reader *r = p->ctx;
+	struct reader *r = p->ctx;
 
-	if (r->sentinel)
+	if (r->needs_info)
+		(void)rconn_ask(p->conn, RCONN_WORDS("INFO", "server"), on_sentinel_info, 0);
+	r->needs_info = false;
+	if (r->sentinel && p->conn != NULL)
 		(void)rconn_ask(p->conn,
 		    RCONN_WORDS("SENTINEL", "MASTER", context_get()->slot[r->instance].name),
 		    on_sentinel, 0);
@@ -146,6 +175,7 @@ begin_next(struct reader *r)
 		r->probe.name = d->set->sentinel[r->server].name;
 		host_names_recall(&host);
 	}
+	r->needs_info = r->sentinel && is_local(&host);
 	if (host.port != 0)
 		(void)probe_open_host(&r->probe, d->loop, &owner,
 		    r->sentinel ? &d->set->sentinel_auth : set_redis_auth(d->set, conf), &host);
@@ -212,6 +242,8 @@ setup_check_stop(void)
 		probe_close(&r->probe);
 		r->runs = false;
 	}
+	memset(ipc_server_snapshot()->setup_sentinel, 0,
+	    sizeof(ipc_server_snapshot()->setup_sentinel));
 	while (n_results > 0)
 		ipc_server_snapshot()->setup[--n_results].id = 0;
 }

@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <jansson.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "causes.h"
@@ -553,6 +554,28 @@ put_redis_facts(json_t *answer, const struct report *r)
 	return answer;
 }
 
+/* Lists the configuration files of the Sentinels on this host, likewise for svipctl. */
+static json_t *
+list_sentinel_files(const struct report *r)
+{
+	json_t *files = json_array();
+
+	for (int k = 0; k < r->set->n_sentinels; k++) {
+		const struct setup_sentinel *s = &r->snapshot->setup_sentinel[k];
+
+		if (s->config_file[0] != '\0')
+			json_array_append_new(
+			    files, json_pack("{s:s, s:s, s:s, s:s, s:i}", "file",
+			               text_of("%.*s", SET_PATH_MAX, s->config_file), "id",
+			               r->sentinel[k].id, "server", s->valkey ? "valkey" : "redis",
+			               "version",
+			               text_of("%.*s", (int)sizeof(s->version), s->version), "pid",
+			               (int)strtol(text_of("%.*s", (int)sizeof(s->pid), s->pid),
+			                   NULL, 10)));
+	}
+	return files;
+}
+
 json_t *
 check_json(const struct report *report, json_t *diff, bool diff_runs)
 {
@@ -569,5 +592,6 @@ check_json(const struct report *report, json_t *diff, bool diff_runs)
 	    "redis_files", list_redis_files(report, false), "redis6_files",
 	    list_redis_files(report, true), "pid", (int)report->snapshot->pid, "handover_on_stop",
 	    report->set->handover_on_stop && report->set->n_nodes > 1);
+	json_object_set_new(answer, "sentinel_files", list_sentinel_files(report));
 	return put_redis_facts(answer, report);
 }

@@ -223,6 +223,7 @@ struct snapshot {
 	struct moves moves;
 	/* The servers' settings for each slot, written as they arrive after REQUEST_CHECK. */
 	struct setup setup[SVIP_INSTANCES_MAX];
+	struct setup_sentinel setup_sentinel[SVIP_SENTINELS_MAX]; /* likewise, for each Sentinel */
 
 	/* For REQUEST_SNAPSHOT: */
 	pid_t pid; /* of the main process */

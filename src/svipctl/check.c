@@ -19,6 +19,7 @@
 #include "client.h"
 #include "field.h"
 #include "redis_conf.h"
+#include "sentinel_conf.h"
 #include "util/text.h"
 #include "wire/advice_json.h"
 
@@ -107,6 +108,27 @@ add_redis_files(json_t *answer)
 	redis_conf_check(servers, n, add_redis_row, answer);
 }
 
+/* Adds a row for each local sentinel.conf from which its Sentinel may not start again. */
+static void
+add_sentinel_files(json_t *answer)
+{
+	const json_t *local;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "sentinel_files"), i, local) {
+		const struct sentinel_conf_server server = {
+			.path = json_string_value(json_object_get(local, "file")) ?: "",
+			.id = field_text(local, "id", "?"),
+			.version = field_text(local, "version", ""),
+			.valkey = field_is(local, "server", "valkey"),
+		};
+		const char *next, *text = sentinel_conf_check(&server, &next);
+
+		if (text != NULL)
+			check_row_add(answer, CHECK_ROW_DEGRADED, "sentinel-file", text, next);
+	}
+}
+
 /*
  * Adds the checks of files and units to the final reply. svipctl reads those, because the daemon
  * must not wait for a disk or for systemd.
@@ -123,6 +145,7 @@ add_file_checks(json_t *answer)
 		check_row_add(answer, CHECK_ROW_DEGRADED, "saved-ruleset",
 		    text_of("%s" SAVED_RULESET_TEXT, ruleset), SAVED_RULESET_NEXT);
 	add_redis_files(answer);
+	add_sentinel_files(answer);
 	check_units(answer);
 }
 

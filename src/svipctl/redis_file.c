@@ -43,20 +43,28 @@ read_escape(const char **at)
 	return letter != NULL ? controls[letter - letters] : *p;
 }
 
-void
+enum redis_quoting
 redis_file_read_word(const char **at, char word[PATH_MAX])
 {
+	enum redis_quoting quoting = REDIS_QUOTING_PLAIN;
 	char quote = '\0';
 	size_t n = 0;
 
 	while (isspace((unsigned char)**at))
 		(*at)++;
-	while (**at != '\0' && (quote != '\0' || !isspace((unsigned char)**at))) {
+	while (**at != '\0' && (quote != '\0' || strchr(" \t\r\n", **at) == NULL)) {
 		char c = *(*at)++;
 
-		if (c == quote)
-			break;
+		if (c == quote) {
+			quote = '\0';
+			if (**at == '\0' || isspace((unsigned char)**at))
+				break;
+			quoting = REDIS_QUOTING_JOINED;
+			continue;
+		}
 		if (quote == '\0' && (c == '"' || c == '\'')) {
+			if (n > 0 && quoting == REDIS_QUOTING_PLAIN)
+				quoting = REDIS_QUOTING_INSIDE;
 			quote = c;
 			continue;
 		}
@@ -68,4 +76,5 @@ redis_file_read_word(const char **at, char word[PATH_MAX])
 			word[n++] = c;
 	}
 	word[n] = '\0';
+	return quote != '\0' ? REDIS_QUOTING_UNCLOSED : quoting;
 }

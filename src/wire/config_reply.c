@@ -66,6 +66,24 @@ config_reply_file(const struct redisReply *r, char *out, size_t size)
 }
 
 bool
+config_reply_field(const struct redisReply *r, const char *name, char *out, size_t size)
+{
+	struct span info, line, field, value;
+
+	if (!reply_span(r, &info))
+		return false;
+	while (reply_next(&info, '\n', &line)) {
+		if (!reply_next(&line, ':', &field) || !reply_is(field, name))
+			continue;
+		if (!reply_next(&line, '\r', &value) || value.len >= size)
+			return false;
+		svip_clean(value.at, value.len, out, size);
+		return true;
+	}
+	return false;
+}
+
+bool
 config_reply_accepts_duplicates(const struct redisReply *r)
 {
 	struct span info, line, name, major;

@@ -33,6 +33,9 @@ int config_reply_number(const struct redisReply *);
  */
 bool config_reply_file(const struct redisReply *, char *out, size_t size);
 
+/* Like config_reply_file(), for the value of any field, which it cleans. */
+bool config_reply_field(const struct redisReply *, const char *name, char *out, size_t size);
+
 /*
  * Returns true if a reply to INFO is from a Redis before 7.0. That starts with a user that is
  * defined twice, and CONFIG REWRITE adds no modules (ACLLoadConfiguredUsers() in acl.c of 6.2).

@@ -76,11 +76,13 @@ check_message(const struct redisReply *r)
 static void
 check_setting(const struct redisReply *r)
 {
-	char text[8];
+	char text[8], version[8];
 	int length = config_reply_text(r, text, sizeof(text)), number = config_reply_number(r);
 
 	MUST(length >= SETTING_UNKNOWN && number >= SETTING_UNKNOWN);
 	MUST(config_reply_text(r, NULL, 0) == length);
+	MUST(!config_reply_field(r, "redis_version", version, sizeof(version)) ||
+	     strlen(version) < sizeof(version));
 	MUST(config_reply_modules_at_start(config_reply_modules(r), r) >= 0);
 	if (length == SETTING_UNKNOWN) {
 		MUST(number == SETTING_UNKNOWN);
