@@ -126,16 +126,84 @@ is_wanted(const json_t *unit)
 	return !field_is(unit, "WantedBy", "") || !field_is(unit, "RequiredBy", "");
 }
 
-static void
-note_disabled(json_t *answer, const json_t *svipd)
+/* Returns true if another unit may start this one. An older systemd lacks some properties. */
+static bool
+is_pulled_in(const json_t *unit)
 {
-	bool disabled = field_is(svipd, "UnitFileState", "disabled") ||
-	                field_is(svipd, "UnitFileState", "linked");
+	static const char *const others[] = { "RequiredBy", "BoundBy", "UpheldBy", "TriggeredBy" };
+	const char *wanting = field_text(unit, "WantedBy", "?");
 
-	if ((disabled && !is_wanted(svipd)) || field_is(svipd, "UnitFileState", "enabled-runtime"))
+	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+		if (field_text(unit, others[i], "")[0] != '\0')
+			return true;
+	}
+	/* One of them wants it through a link in /run, which does not survive the reboot. */
+	if (field_is(unit, "UnitFileState", "enabled-runtime"))
+		return strchr(wanting, ' ') != NULL;
+	return wanting[0] != '\0';
+}
+
+/* Returns the commands that make a unit start at boot, or NULL unless it is known not to. */
+static const char *
+advise_enabling(const json_t *unit, const char *name)
+{
+	const char *word = text_shell(strcmp(name, UNITS_SVIPD) == 0 ? "svipd" : name);
+
+	if (field_is(unit, "UnitFileState", "masked"))
+		return text_of("«systemctl unmask %s»; then check again", word);
+	if (is_pulled_in(unit))
+		return NULL;
+	/* Without an [Install] section, `systemctl enable` does nothing. */
+	if (field_is(unit, "UnitFileState", "static"))
+		return text_of("«systemctl add-wants multi-user.target %s»", word);
+	if (field_is(unit, "UnitFileState", "disabled") ||
+	    field_is(unit, "UnitFileState", "linked") ||
+	    field_is(unit, "UnitFileState", "enabled-runtime"))
+		return text_of("«systemctl enable %s»", word);
+	return NULL;
+}
+
+static void
+note_disabled(json_t *answer, const json_t *unit, const char *name, const char *effect)
+{
+	const char *remedy = advise_enabling(unit, name);
+
+	if (remedy != NULL)
 		check_row_add(answer, CHECK_ROW_NOTE, "unit-disabled",
-		    UNITS_SVIPD " is not enabled: after a reboot, this host cannot have the VIP",
-		    "«systemctl enable svipd»");
+		    text_of("%s is not enabled: after a reboot, %s", markup_escape(name), effect),
+		    remedy);
+}
+
+/* Another cluster may have a Sentinel on this host, too. */
+static bool
+runs_own_sentinel(const json_t *unit, const json_t *answer)
+{
+	const json_t *local;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "sentinel_files"), i, local) {
+		if (units_has_argument(unit, field_text(local, "file", "?")) ||
+		    field_is(
+		        unit, "MainPID", text_of("%lld", (long long)field_int(local, "pid", -1))))
+			return units_runs_sentinel(unit);
+	}
+	return false;
+}
+
+static void
+note_disabled_servers(json_t *answer, json_t *units)
+{
+	const json_t *unit;
+	const char *name;
+
+	json_object_foreach(units, name, unit) {
+		if (runs_one_of(unit, json_object_get(answer, "redis_files")) ||
+		    runs_one_of(unit, json_object_get(answer, "redis6_files")))
+			note_disabled(answer, unit, name, "Redis does not start on this host");
+		else if (runs_own_sentinel(unit, answer))
+			note_disabled(answer, unit, name,
+			    "Sentinel does not start on this host, and the VIP needs a majority of them");
+	}
 }
 
 /* The unit orders nothing unless it is active. While a Redis loads, it has a job that waits. */
@@ -266,6 +334,7 @@ check_units(json_t *answer)
 	struct servers s = { 0 };
 
 	find_servers(&s, answer, units);
+	note_disabled_servers(answer, units);
 	if (!has_unit && s.all.text[0] == '\0') { /* systemd may run none of this */
 		json_decref(units);
 		return;
@@ -285,7 +354,7 @@ check_units(json_t *answer)
 	s.need_stop_unit |= s.unknown.text[0] != '\0' || s.fileless.text[0] != '\0';
 	warn_of_modules(answer, &s.modules);
 	if (has_unit)
-		note_disabled(answer, svipd);
+		note_disabled(answer, svipd, UNITS_SVIPD, "this host cannot have the VIP");
 	if (has_unit && s.need_stop_unit && field_true(answer, "handover_on_stop")) {
 		if (is_idle(stop))
 			note_idle_stop_unit(answer, stop);

@@ -17,8 +17,8 @@
 #define SHOW                                                                                       \
 	"exec </dev/null 2>/dev/null; exec timeout -s KILL 5 systemctl show "                      \
 	"-p Id,LoadState,ActiveState,UnitFileState,Job,MainPID,Type,ExecStart,TimeoutStartUSec "   \
-	"-p Before,WantedBy,RequiredBy --state=active,activating,reloading "                       \
-	"'*.service' '*.target' " UNITS_STOP
+	"-p Before,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy "                              \
+	"--state=active,activating,reloading '*.service' '*.target' " UNITS_STOP
 
 /* Reads lines of NAME=VALUE, with an empty line between two units. */
 static json_t *

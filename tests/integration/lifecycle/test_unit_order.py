@@ -108,7 +108,8 @@ def test_a_drop_in_orders_a_redis_of_another_name(make_cluster, unit):
 
 
 def rename_redis(host, unit):
-    host.sh(f"cp /lib/systemd/system/redis-server.service '{UNITS}/{unit}.service'; systemctl daemon-reload\n"
+    host.sh(f"grep -v ^Alias= /lib/systemd/system/redis-server.service >'{UNITS}/{unit}.service'\n"
+            "systemctl daemon-reload\n"
             f"svipctl auto-failover pause; systemctl stop redis-server; systemctl start '{unit}'\n"
             "svipctl wait-ready 90; svipctl auto-failover resume")
 
@@ -126,16 +127,45 @@ def test_check_notes_the_units_and_its_commands_cure_them(make_cluster):
     write(h1.path(f"{UNITS}/cache.service.d/timeout.conf"), "[Service]\nTimeoutSec=5min\n")
     rename_redis(h1, "cache")
     found = [row for row in notes(h1) if "systemctl" in row["remedy"]]
-    assert [row["name"] for row in found] == ["unit-disabled", "stop-order", "start-timeout"]
+    assert [row["name"] for row in found] == ["unit-disabled", "unit-disabled", "stop-order", "start-timeout"]
     cure(h1, found)
     assert unit_notes(h1) == []
     assert_hands_over_first(c, h1, h1.reboot, "cache")
 
 
+def test_check_notes_a_redis_or_sentinel_that_nothing_starts_at_boot(make_cluster):
+    def disabled():
+        return {row["detail"].split()[0]: row for row in notes(h1) if row["name"] == "unit-disabled"}
+
+    c, h1 = begin(make_cluster)
+    redis, sentinel = both = "redis-server.service", "redis-sentinel.service"
+    h1.sh(f"systemctl disable {redis} {sentinel}")
+    assert disabled() == {}  # the target wants them
+    h1.sh(f"sed -i 's/ redis-[a-z.]*//g' {UNITS}/test.target; systemctl daemon-reload")
+    assert set(disabled()) == set(both)
+    for line in "Wants", "Requires", "BindsTo", "Upholds":
+        write(h1.path(f"{UNITS}/svipd.service.d/pull.conf"), f"[Unit]\n{line}={redis}\n")
+        h1.sh("systemctl daemon-reload")
+        assert set(disabled()) == {sentinel}, line
+    h1.sh(f"rm {UNITS}/svipd.service.d/pull.conf\n"
+          f"sed '/^.Install/,$d' /lib/systemd/system/{redis} >{UNITS}/{redis}\n"
+          f"systemctl enable --runtime {sentinel}")
+    assert set(disabled()) == set(both)
+    cure(h1, disabled().values())
+    assert disabled() == {}
+    h1.sh(f"systemctl mask {sentinel}")
+    cure(h1, [disabled()[sentinel]])
+    assert disabled() == {}
+    h1.sh(f"echo Wants=multi-user.target >>{UNITS}/test.target")
+    h1.reboot()
+    h1.sh("svipctl wait-ready 90")
+    assert h1.systemctl("is-active", *both)[1].split() == ["active", "active"]
+
+
 def test_check_follows_the_order_through_other_units(make_cluster):
     c, h1 = begin(make_cluster)
     rename_redis(h1, r"my\x2dcache")
-    cure(h1, [row for row in notes(h1) if row["name"] == "start-timeout"])
+    cure(h1, [row for row in notes(h1) if row["name"] in ("start-timeout", "unit-disabled")])
     for line, words in (("Before=redis-sentinel.service", None), ("Before=svipd.service", None),
                         ("After=svipd.service", "starts after svipd"), ("After=test.target", "starts after svipd"),
                         ("", "may stop before")):
