@@ -77,9 +77,9 @@ enum fault {
 };
 
 struct line {
-	int n; /* the number of words, which may exceed WORDS_MAX */
-	char word[WORDS_MAX][PATH_MAX];
-	enum redis_quoting quoting;    /* the worst of any word */
+	int n;                              /* the number of words, which may exceed WORDS_MAX */
+	char word[WORDS_MAX + 1][PATH_MAX]; /* all further words overwrite the last one */
+	enum redis_quoting quoting;         /* the worst of any word */
 	const struct setting *setting; /* NULL unless it begins with "sentinel" and a known name */
 };
 
@@ -169,15 +169,13 @@ sets(const struct line *l, const char *name)
 static void
 split_line(struct line *l, const char *text)
 {
-	char surplus[PATH_MAX];
-
 	l->n = 0;
 	l->quoting = REDIS_QUOTING_PLAIN;
 	if (text[strspn(text, " \t\r")] == '#')
 		text = "";
 	while (text[strspn(text, " \t\r\n\v\f")] != '\0') {
 		enum redis_quoting quoting =
-		    redis_file_read_word(&text, l->n < WORDS_MAX ? l->word[l->n] : surplus);
+		    redis_file_read_word(&text, l->word[l->n < WORDS_MAX ? l->n : WORDS_MAX]);
 
 		if (quoting > l->quoting)
 			l->quoting = quoting;
