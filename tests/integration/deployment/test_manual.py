@@ -9,6 +9,7 @@ import netns
 import pytest
 from cluster import REPO, SENTINEL_PORT, server
 from netns import eventually
+from procedures import blocks_of
 from servers import recipes
 
 PASSWORD = "a-password-of-this-test"
@@ -75,6 +76,28 @@ def test_passwords_that_sentinel_cannot_read_back_are_refused():
     for password in *unusable, "#k7$Qx&/w`9`z!p%s*\u00e4":
         for block, typed in (guide, f"{password}\nplain\n"), (guide, f"plain\n{password}\n"), (change, f"{password}\n"):
             assert run_in_bash(block, typed).returncode == (password in unusable), (block, typed)
+
+
+def test_the_runbook_repairs_empty_passwords_in_sentinel_conf_where_none_is_needed(make_cluster):
+    c = make_cluster(hosts=1, start=False, probe=False,
+                     sentinel='sentinel auth-pass mymaster ""\nsentinel sentinel-pass "two words"\n')
+    c.start(svipd=False)
+    conf = c.hosts["h1"].dir / "sentinel.d/sentinel.conf"
+    with c.redis("h1", SENTINEL_PORT) as s:
+        s.call("SENTINEL", "FLUSHCONFIG")
+    c.end("h1", "sentinel")
+    c.start_sentinel("h1")
+    assert c.hosts["h1"].procs["sentinel"].wait(60) == 1
+    block = blocks_of("Sentinel cannot read its own file")[0].replace("/etc/$R/sentinel.conf", str(conf))
+    assert run_in_bash("R=redis; systemctl() { :; }\n" + block).returncode == 0
+    c.start_sentinel("h1")
+    c.wait_sentinels()
+    with c.redis("h1", SENTINEL_PORT) as s:
+        s.call("SENTINEL", "SET", "mymaster", "auth-pass", "")
+        s.call("SENTINEL", "CONFIG", "SET", "sentinel-pass", "")
+    c.end("h1", "sentinel")
+    c.start_sentinel("h1")
+    c.wait_sentinels()
 
 
 def readme_step(number, directory):
