@@ -108,6 +108,30 @@ blame_proxy(struct cause *c, const struct clients_verdict *v, uint16_t port)
 	    text_addr(&c->set->node[v->node]), target(c, v->address), port);
 }
 
+/* Puts the failing node's own network before the advice in c->next, if another node gets through. */
+static void
+suspect_own_network(struct cause *c, const struct clients_verdict *v)
+{
+	if (v->fine > 0)
+		cause_next(c,
+		    "another node can connect, so first check the network of %s: its link, the VLAN on its switch port, its routes and its firewall; otherwise %s",
+		    text_addr(&c->set->node[v->node]), c->next);
+}
+
+/* Completes the next step for a probe that does not get as far as the holder's port. */
+static void
+advise_on_path(struct cause *c, const struct clients_verdict *v)
+{
+	if (c->slot->snapshot.network.other[0] != '\0') {
+		cause_interface_next(c);
+	} else {
+		if (v->word == CLIENTS_SILENT && set_client_port(c->set, c->conf) == 0)
+			cause_next(c, "%s; %s", c->next, proxy_line);
+		suspect_own_network(c, v);
+	}
+	cause_next(c, "%s; %s", c->next, off_line);
+}
+
 bool
 cause_clients(struct cause *c)
 {
@@ -147,6 +171,7 @@ cause_clients(struct cause *c)
 		cause_next(c,
 		    "check whether a firewall on the holder rejects them, or another host has this address; %s",
 		    off_line);
+		suspect_own_network(c, &v);
 		return cause_say(c,
 		    "%s can't connect to %s as a client: refused, though %s listens there",
 		    text_addr(&c->set->node[v.node]), target(c, v.address),
@@ -161,13 +186,8 @@ cause_clients(struct cause *c)
 	        : answers[v.word].next);
 	if (v.word == CLIENTS_REFUSED)
 		listen_there(c);
-	else if (c->slot->snapshot.network.other[0] != '\0' &&
-	         (v.word == CLIENTS_SILENT || v.word == CLIENTS_UNREACHABLE))
-		cause_interface_next(c);
-	else if (v.word == CLIENTS_SILENT && proxy == 0)
-		cause_next(c, "%s; %s", answers[v.word].next, proxy_line);
-	if (v.word == CLIENTS_SILENT || v.word == CLIENTS_UNREACHABLE)
-		cause_next(c, "%s", text_of("%s; %s", c->next, off_line));
+	else if (v.word == CLIENTS_SILENT || v.word == CLIENTS_UNREACHABLE)
+		advise_on_path(c, &v);
 	return cause_say(c, "%s can't connect to %s%s as a client: %s",
 	    text_addr(&c->set->node[v.node]), target(c, v.address),
 	    proxy != 0 ? text_of(" port %u", proxy) : "", answers[v.word].text);

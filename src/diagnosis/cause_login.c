@@ -65,6 +65,19 @@ store_password(const struct cause *c, const char *file)
 	    quoted, text_shell(c->set->group_name), quoted);
 }
 
+/*
+ * Extends the next step to the other nodes, whose files are usually copies of this one's. A node
+ * that is left out cannot check a replica, so the next failover would wait for Sentinel.
+ */
+static void
+advise_other_nodes(struct cause *c)
+{
+	if (c->set->n_nodes > 1)
+		cause_next(c,
+		    "%s. Do the same on every node that shows this error, which is usually all of them",
+		    c->next);
+}
+
 /* Writes the next step for a master that needs a password of its own. */
 static void
 advise_own_password(struct cause *c)
@@ -90,6 +103,7 @@ needless_password(struct cause *c, const struct server *s, const char *error)
 		cause_next(c,
 		    "remove %s-password-file from svipd.conf, or set a password on the server (requirepass)",
 		    s->keys);
+	advise_other_nodes(c);
 	return cause_say(c, "%s %s has no password, but svipd.conf sets one for it: %s", s->who,
 	    s->address, error);
 }
@@ -97,18 +111,20 @@ needless_password(struct cause *c, const struct server *s, const char *error)
 static bool
 wrong_password(struct cause *c, const struct server *s, const char *error)
 {
-	if (serves_another(c))
+	if (serves_another(c)) {
 		advise_own_password(c);
-	else if (most_accept_password(c))
+	} else if (most_accept_password(c)) {
 		cause_next(c,
 		    "svipd uses one password for all Sentinels: give this Sentinel the same one as the others, which is in %s",
 		    text_shell(s->auth->file));
-	else
+	} else {
 		cause_next(c,
 		    "put its password into %s (svipd uses one for all %s), then: «svipctl reload»",
 		    text_shell(s->auth->file),
 		    c->about == CAUSE_OF_SENTINEL ? "Sentinels"
 		                                  : text_of("servers of %s", c->conf->name));
+		advise_other_nodes(c);
+	}
 	return cause_say(
 	    c, "%s %s rejects the password in %s: %s", s->who, s->address, s->auth->file, error);
 }
@@ -128,12 +144,14 @@ cause_password(struct cause *c)
 		return needless_password(c, &s, error);
 	if (s.auth->file[0] != '\0')
 		return wrong_password(c, &s, error);
-	if (serves_another(c))
+	if (serves_another(c)) {
 		advise_own_password(c);
-	else
+	} else {
 		cause_next(c,
 		    "%s; in svipd.conf: %s-password-file = \"/etc/svipd/%s.password\"; then: «svipctl reload»",
 		    store_password(c, text_of("/etc/svipd/%s.password", what)), what, what);
+		advise_other_nodes(c);
+	}
 	return cause_say(c, "%s %s requires a password, but svipd.conf sets none for it: %s", s.who,
 	    s.address, error);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Situations that look like another, more common one. Status must name the true cause. */
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -406,4 +407,41 @@ STORY(dns_is_named_as_a_possible_cause_of_tilt)
 	}
 	run(20000);
 	SAYS(svipctl_status(A), "TILT*DNS");
+}
+
+/* ---- a mistake that all nodes share, and a fault that only one has ---- */
+
+SWEEP_BY(the_advice_on_a_password_covers_every_node, 0, 3, 1)
+{
+	static const char *const errors[] = { "NOAUTH Authentication required.",
+		"ERR AUTH <password> called without any password configured" };
+
+	start();
+	for (int h = A; h <= C; h++)
+		refuse(h, at < 2 ? REDIS_PORT : SENTINEL_PORT, BY_SVIPD, "", errors[at % 2]);
+	run(20000);
+	SAYS(svipctl_status(A), "next:*password*on every node that shows this error");
+}
+
+STORY(a_standby_that_alone_cannot_reach_the_vip_suspects_its_own_network)
+{
+	start();
+	run(10000);
+	world->host[B].connect_error = ENETUNREACH;
+	run(30000);
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl_status(h),
+		    "10.0.0.12 can't connect*next: another node can connect, so first check the network of 10.0.0.12");
+	world->host[B].connect_error = 0;
+	run(30000);
+	SAYS(svipctl_health(B), "SVIPD OK");
+}
+
+STORY(the_holder_is_suspected_if_no_standby_reaches_the_vip)
+{
+	start(.manual = true);
+	run(10000);
+	world->host[A].vip_blocked = true;
+	run(90000);
+	SAYS(svipctl_status(B), "next: allow the address in the holder's firewall");
 }
