@@ -224,10 +224,30 @@ cause_aof_write_error(struct cause *c)
 
 /* ---- the interface and the addresses ---- */
 
+/* Returns true if peers are heard, and none of them works with this node's configuration. */
+static bool
+is_interface_wrong_for_all(const struct cause *c)
+{
+	bool heard = false;
+
+	for (int p = 0; p < c->set->n_nodes; p++) {
+		if (p == c->core->conf.self ||
+		    core_peer_state(c->core, p, c->report->now) != PEER_ALIVE)
+			continue;
+		if (c->core->peer[p].config == CONFIG_SAME &&
+		    node_report_of(c->core, c->slot, c->index, p, c->report->now).obstacle !=
+		        NODE_LINK_DOWN)
+			return false;
+		heard = true;
+	}
+	return heard;
+}
+
+/* An altname is advised first, because another name in one svipd.conf makes all nodes warn. */
 bool
 cause_no_interface(struct cause *c)
 {
-	const char *interface = c->conf->interface;
+	const char *interface = c->conf->interface, *edit, *altname;
 	char near[IF_NAMESIZE], list[200];
 
 	if (c->in->link_up || if_nametoindex(interface) != 0)
@@ -236,10 +256,15 @@ cause_no_interface(struct cause *c)
 	interfaces_list(interface, near, list, sizeof(list));
 	if (*near == '\0')
 		strcpy(near, "NAME");
-	cause_next(c,
-	    "in svipd.conf, vip \"%s\": interface = \"%s\"; then: «svipctl reload». If other hosts have %s: «ip link property add dev %s altname %s», at each boot",
-	    c->conf->name, markup_escape(near), markup_escape(interface), text_shell(near),
-	    text_shell(interface));
+	edit = text_of("in svipd.conf, vip \"%s\": interface = \"%s\"; then: «svipctl reload»",
+	    c->conf->name, markup_escape(near));
+	altname = text_of(
+	    "other hosts have %s, give this one that name, too: «ip link property add dev %s altname %s», at each boot",
+	    markup_escape(interface), text_shell(near), text_shell(interface));
+	if (c->set->n_nodes == 1 || is_interface_wrong_for_all(c))
+		cause_next(c, "%s. If %s", edit, altname);
+	else
+		cause_next(c, "if %s. Otherwise, %s", altname, edit);
 	return cause_say(c, "%s: there is no interface %s on this host; there are %s",
 	    c->conf->name, interface, list);
 }

@@ -14,7 +14,8 @@
 
 enum {
 	PROBE_MS = 1000, /* the time for the last probe of a silent host to time out */
-	DOWN_AFTER_MS = 5000,
+	DOWN_AFTER_MS = 10000,
+	TOLERATED_DOWN_AFTER_MS = 5000, /* without auto-failover */
 	FAILOVER_TIMEOUT_MS = 10000,
 	DISKLESS_DELAY_S = 5,
 	INSTANCES_MAX = 4, /* for one setting; further ones are only counted */
@@ -25,12 +26,14 @@ struct rule {
 	bool boolean;
 	const char *effect;    /* of another value */
 	const char *condition; /* what precedes the commands, or NULL */
+	int tolerated;         /* unless 0, a value from here up is fine if all servers have it */
 };
 
 static struct rule
 rule_of(const struct report *r, enum setup_key key)
 {
 	svip_ms before_sentinel = r->set->auto_failover_after_ms + TRIGGER_MARGIN_MS + PROBE_MS;
+	svip_ms tolerated_ms = r->set->auto_failover ? before_sentinel : TOLERATED_DOWN_AFTER_MS;
 	int majority = core_majority(r->core);
 	const struct rule rules[SETUP_KEYS] = {
 		[SETUP_APPENDONLY] = { 1, 1, true, "a master that restarts lacks its latest writes",
@@ -51,12 +54,11 @@ rule_of(const struct report *r, enum setup_key key)
 		    "if you accept that a crash report no longer tells whether the RAM is faulty" },
 		[SETUP_QUORUM] = { majority, majority, false,
 		    "the quorum is not the smallest majority of the Sentinels", NULL },
-		[SETUP_DOWN_AFTER] = { r->set->auto_failover ? (int)before_sentinel : DOWN_AFTER_MS,
-		    INT_MAX, false,
+		[SETUP_DOWN_AFTER] = { (int)max_ms(tolerated_ms, DOWN_AFTER_MS), INT_MAX, false,
 		    r->set->auto_failover
 		        ? "svipd leaves some failovers to Sentinel, which can take longer"
 		        : "a short stall can cause a failover",
-		    NULL },
+		    NULL, (int)tolerated_ms },
 		[SETUP_FAILOVER_TIMEOUT] = { FAILOVER_TIMEOUT_MS, FAILOVER_TIMEOUT_MS, false,
 		    "Sentinel waits twice that long before it repeats a failed failover", NULL },
 	};
@@ -90,6 +92,21 @@ wanted(const struct rule *rule, const int *value, int n)
 		}
 	}
 	return best;
+}
+
+/* Returns true if all servers that have answered have the same value, and that is tolerated. */
+static bool
+is_tolerated(const struct rule *rule, const int *value, int n)
+{
+	int common = SETTING_UNKNOWN;
+
+	for (int i = 0; i < n; i++) {
+		if (common == SETTING_UNKNOWN)
+			common = value[i];
+		if (value[i] != SETTING_UNKNOWN && value[i] != common)
+			return false;
+	}
+	return rule->tolerated != 0 && common >= rule->tolerated;
 }
 
 static const char *
@@ -183,10 +200,13 @@ compare(const struct cause *c, enum setup_key key, recommended_note *note, void 
 {
 	struct rule rule = rule_of(c->report, key);
 	int servers = key < SETUP_REDIS_KEYS ? c->set->n_nodes : c->set->n_sentinels;
-	int want = wanted(&rule, c->report->snapshot->setup[c->index].value[key], servers);
+	const int *value = c->report->snapshot->setup[c->index].value[key];
+	int want = wanted(&rule, value, servers);
 	const char *remedy, *brief = NULL;
 	static struct lack l;
 
+	if (is_tolerated(&rule, value, servers))
+		return false;
 	find_lack(c, key, servers, want, &l);
 	if (l.n == 0 || note == NULL)
 		return l.n > 0;

@@ -26,8 +26,8 @@ enum { SILENT_MS = 3000 }; /* a Sentinel that has answered within this time is n
 
 enum { HELLO_MS = 3000 }; /* Sentinels announce themselves every 2 s */
 
-/* What `svipctl check` advises with the default of auto-failover-after. */
-enum { ADVISED_DOWN_AFTER_MS = 5000 };
+/* What `svipctl check` tolerates with the default of auto-failover-after, and what it advises. */
+enum { TOLERATED_DOWN_AFTER_MS = 5000, ADVISED_DOWN_AFTER_MS = 10000 };
 
 #define SENTINEL_PASSWORD_FILE "/etc/svipd/sentinel.password"
 
@@ -825,7 +825,7 @@ print_instance(const struct found *f, const struct given *g, int i, bool routed)
 	    generate_field(master, "ip"), port, generate_field(master, "down-after-milliseconds"),
 	    quorum);
 	if (strtol(generate_field(master, "down-after-milliseconds"), NULL, 10) <
-	    ADVISED_DOWN_AFTER_MS)
+	    TOLERATED_DOWN_AFTER_MS)
 		printf(
 		    "# With so short a timeout svipd leaves some failovers to Sentinel, which can take longer.\n"
 		    "# Better, on every Sentinel: SENTINEL SET %s down-after-milliseconds %d\n",

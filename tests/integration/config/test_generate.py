@@ -62,7 +62,7 @@ def test_it_finds_what_there_is_and_svipd_takes_it_once_the_addresses_are_filled
 
 def test_generate_and_check_advise_against_a_short_timeout(make_cluster):
     c = make_cluster(down_after=3000)
-    advice = "SENTINEL SET mymaster down-after-milliseconds 5000"
+    advice = "SENTINEL SET mymaster down-after-milliseconds 10000"
     netns.eventually(lambda: advice in c.svipctl("h1", "-j", "check", timeout=30).stdout, "check gives the advice", patience=30)
     assert advice in generate(c, "h2", "--sentinel", SENTINEL)
     for node in c.sentinels:

@@ -198,7 +198,7 @@ def test_check_notes_what_differs_from_the_recommended_settings_with_commands_th
     print(text)
     assert max(map(len, text.splitlines())) <= 80 and all(line.startswith("ok ") for line in text.split("\n\n")[0].splitlines()), text
     assert text.count("SET mymaster failover-timeout") == text.count("SET min-replicas-to-write") == 1, text
-    once = re.search(r"for each host:\n(.* -h HOST .*\\\n.*5000)\n", text)[1]  # down-after-milliseconds, which needs two lines
+    once = re.search(r"for each host:\n(.* -h HOST .*\\\n.*10000)\n", text)[1]  # down-after-milliseconds, which needs two lines
     for name in c.nodes:
         assert run(c.hosts["h1"].ns, "sh", "-c", once.replace("HOST", c.address(name))).strip() == "OK", once
     assert "down-after" not in notes()
@@ -215,7 +215,7 @@ def test_check_notes_what_differs_from_the_recommended_settings_with_commands_th
         found = notes()
     assert set(found) == {"min-replicas-to-write", "failover-timeout", "down-after", "quorum", "fence"}
     assert f"is 0 on {H3}:6379, and not 1:" in found["min-replicas-to-write"]["detail"]
-    assert f"is 9000 on {H2}:26379, and not 5000 as on the others" in found["down-after"]["detail"]
+    assert f"is 9000 on {H2}:26379, and not 10000:" in found["down-after"]["detail"]
     assert re.search(r"^note +mymaster: failover-timeout .*3600000", c.svipctl("h1", "check", timeout=30).stdout, re.M)
     correct(found)
     assert set(notes()) == {"fence"}
