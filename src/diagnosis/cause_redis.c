@@ -10,6 +10,7 @@
 #include "conf/interfaces.h"
 #include "ipc/node_report.h"
 #include "os/sysctl.h"
+#include "readiness_report.h"
 
 enum { CONFLICT_RECENT_MS = 600000, RECONNECT_MS = 1000, BREAKS_MANY = 10, STALLS_MANY = 3 };
 
@@ -170,12 +171,9 @@ cause_redis_stalls(struct cause *c)
 	    text_host(&c->conf->redis), b->n);
 }
 
-/*
- * Reports that the Sentinels' master, the local Redis, has been made a replica by an operator or a
- * tool. Sentinel takes a long time to react to that.
- */
-bool
-cause_redis_replica(struct cause *c)
+/* Describes a local Redis that is a replica, but the Sentinels' master. Otherwise returns false. */
+static bool
+describe_local_replica(struct cause *c, bool copying)
 {
 	bool holds = core_holds(c->core, c->in),
 	     would = c->in->reason == WHY_REDIS_GONE ||
@@ -187,7 +185,9 @@ cause_redis_replica(struct cause *c)
 	if (c->slot->readiness.demoted)
 		cause_next(c, "%s",
 		    discard_step(c, DISCARD_PROMOTE,
-		        "unless that is intended, undo it; Redis has not restarted, so its data is not stale"));
+		        copying
+		            ? "end it, which does not bring back any data that it has replaced"
+		            : "unless that is intended, undo it; Redis has not restarted, so its data is not stale"));
 	else if (cause_sole_master_node(c->report, c->index) != -1 ||
 	         !report_master(c->report, c->index).majority)
 		cause_next(c, "%s", discard_step(c, DISCARD_PROMOTE, "undo it"));
@@ -203,6 +203,44 @@ cause_redis_replica(struct cause *c)
 	    c->slot->snapshot.upstream.id != 0
 	        ? text_of("; it follows %s", c->slot->snapshot.upstream.text)
 	        : "");
+}
+
+/* Describes the copying master where describe_local_replica() does not, as on a standby. */
+static void
+describe_copying_master(struct cause *c)
+{
+	struct master_view named = report_master(c->report, c->index);
+
+	cause_next(c, "%s",
+	    named.me ? discard_step(c, DISCARD_PROMOTE, "end it")
+	             : text_of("on %s: «svipctl status»", named.master->name));
+	cause_say(c, "%s: clients can't write: the master, %s, follows a Redis outside the cluster",
+	    c->conf->name, text_host(named.master));
+}
+
+/*
+ * Reports that the Sentinels' master has been made a replica by an operator or a tool. If it copies
+ * a server outside the cluster, svipd leaves it alone, but Sentinel does not.
+ */
+bool
+cause_redis_replica(struct cause *c)
+{
+	/* Sentinel adds this to its timeout (sentinelCheckSubjectivelyDown()). */
+	enum { TWO_INFOS_MS = 20000 };
+	bool copying = readiness_report_copying(c->report, c->index);
+	bool described = describe_local_replica(c, copying);
+
+	if (!copying)
+		return described;
+	if (!described)
+		describe_copying_master(c);
+	c->decisive = true;
+	cause_next(c,
+	    "if you mean to copy that server, stop the Sentinels on all hosts now, and follow \"Fill a new cluster\" in MIGRATE.md. If it is a mistake: %s",
+	    c->next);
+	return cause_say(c,
+	    "%s. Sentinel will end this copy with a failover, as early as %s after it began",
+	    c->text, text_age(c->slot->readiness.down_after_ms + TWO_INFOS_MS));
 }
 
 bool

@@ -346,6 +346,8 @@ problems_unreachable(const struct report *r, int instance, bool *pending)
 	static struct cause c;
 
 	*pending = false;
+	if (causes_look(r, cause_redis_replica, instance, &c))
+		return &c;
 	if ((causes_look(r, cause_wrong_interface, instance, &c) && c.severity != CAUSE_NOTE) ||
 	    (causes_look(r, cause_clients, instance, &c) && c.severity == CAUSE_CRITICAL))
 		return &c;

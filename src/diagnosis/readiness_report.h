@@ -8,6 +8,9 @@
 /* Returns true if the last readiness check was about the master that the Sentinels report now. */
 bool readiness_report_current(const struct report *, int instance);
 
+/* Returns true if the Sentinels' master follows a Redis outside the cluster, as in a migration. */
+bool readiness_report_copying(const struct report *, int instance);
+
 /* Adds "failover" to the instance's JSON object. */
 void readiness_report_put(struct json_t *object, const struct report *, int instance);
 
