@@ -351,7 +351,7 @@ def test_the_password_of_redis_is_changed_and_each_step_survives_a_restart(make_
     c, *hosts = begin(make_cluster, product, kind=kind)
     add, use, remove = password_steps("Passwords", aclfile=kind is AclFileHost)
     old, new = REDIS_PASSWORD, "k7$Qx&/w#9z!p"
-    for password, says, status in ("it's", "refused", 1), (new, "usable", 0):
+    for password, says, status in ("it's", "^exit", 1), (new, "^usable", 0):
         typed = {"read -rsp": f"read <<<{shlex.quote(password)} -rsp"}
         hosts[0].follows("Passwords", own=typed, says=says, status=status)
     for commands in add, use, remove:
