@@ -6,13 +6,18 @@ SH_LOG_COMPILER = $(SHELL)
 LOG_DRIVER = env AM_TAP_AWK='$(AWK)' CMOCKA_MESSAGE_OUTPUT=TAP $(SHELL) \
 	$(top_srcdir)/build-aux/tap-driver.sh
 SH_LOG_DRIVER = $(LOG_DRIVER)
-dist_check_SCRIPTS = %D%/tap.sh
+dist_check_SCRIPTS = %D%/environment.sh %D%/tap.sh
 LOG_COMPILER = $(SHELL) $(srcdir)/%D%/tap.sh
 # Random tests have a fixed seed here. "bootstrap soak seeds" gives them a fresh one.
-AM_TESTS_ENVIRONMENT = NM='$(NM)'; export NM; \
+AM_TESTS_ENVIRONMENT = . $(srcdir)/%D%/environment.sh; NM='$(NM)'; export NM; \
 	SEED=$${SEED-1}; NFT_SEED=$${NFT_SEED-$$SEED} SVIP_SEED=$${SVIP_SEED-$$SEED}; \
 	export SEED NFT_SEED SVIP_SEED; \
 	ASAN_OPTIONS=$${ASAN_OPTIONS-detect_leaks=1}; export ASAN_OPTIONS;
+
+# What the tests see in place of this machine. They link the object, as nothing would pull it out of the archive.
+check_LIBRARIES = %D%/unit/libfakemachine.a
+%C%_unit_libfakemachine_a_SOURCES = %D%/unit/fake_machine.c
+FAKE_MACHINE = %D%/unit/fake_machine.$(OBJEXT)
 
 dist_check_SCRIPTS += %D%/lint/layers.sh
 TESTS += %D%/lint/layers.sh
@@ -143,17 +148,17 @@ EXTRA_DIST += %D%/fuzz/corpus %D%/fuzz/run %D%/fuzz/conf.dict %D%/fuzz/sentinel.
 TESTS += %D%/fuzz/check.sh
 %D%/fuzz/check.log: $(fuzz_targets)
 %C%_fuzz_fuzz_channel_SOURCES = %D%/fuzz/fuzz_channel.c %D%/fuzz/replay.c
-%C%_fuzz_fuzz_channel_LDADD = $(SVIPD_LIBS)
+%C%_fuzz_fuzz_channel_LDADD = $(FAKE_MACHINE) $(SVIPD_LIBS)
 %C%_fuzz_fuzz_conf_SOURCES = %D%/fuzz/fuzz_conf.c %D%/fuzz/replay.c
-%C%_fuzz_fuzz_conf_LDADD = $(SVIPD_LIBS)
+%C%_fuzz_fuzz_conf_LDADD = $(FAKE_MACHINE) $(SVIPD_LIBS)
 %C%_fuzz_fuzz_core_SOURCES = %D%/fuzz/fuzz_core.c %D%/fuzz/replay.c
-%C%_fuzz_fuzz_core_LDADD = $(SVIPD_LIBS)
+%C%_fuzz_fuzz_core_LDADD = $(FAKE_MACHINE) $(SVIPD_LIBS)
 %C%_fuzz_fuzz_conn_list_SOURCES = %D%/fuzz/fuzz_conn_list.c %D%/fuzz/replay.c
 %C%_fuzz_fuzz_conn_list_LDADD = libwire.a libutil.a
 %C%_fuzz_fuzz_ct_SOURCES = %D%/fuzz/fuzz_ct.c %D%/fuzz/replay.c
 %C%_fuzz_fuzz_ct_LDADD = $(SVIPD_LIBS)
 %C%_fuzz_fuzz_ctl_SOURCES = %D%/fuzz/fuzz_ctl.c %D%/fuzz/replay.c
-%C%_fuzz_fuzz_ctl_LDADD = $(SVIPD_LIBS)
+%C%_fuzz_fuzz_ctl_LDADD = $(FAKE_MACHINE) $(SVIPD_LIBS)
 %C%_fuzz_fuzz_diag_SOURCES = %D%/fuzz/fuzz_diag.c %D%/fuzz/replay.c
 %C%_fuzz_fuzz_diag_LDADD = $(SVIPD_LIBS)
 %C%_fuzz_fuzz_frames_SOURCES = %D%/fuzz/fuzz_frames.c %D%/fuzz/replay.c
@@ -161,7 +166,7 @@ TESTS += %D%/fuzz/check.sh
 %C%_fuzz_fuzz_heartbeat_SOURCES = %D%/fuzz/fuzz_heartbeat.c %D%/fuzz/replay.c
 %C%_fuzz_fuzz_heartbeat_LDADD = $(SVIPD_LIBS)
 %C%_fuzz_fuzz_holds_SOURCES = %D%/fuzz/fuzz_holds.c %D%/fuzz/replay.c
-%C%_fuzz_fuzz_holds_LDADD = $(SVIPD_LIBS)
+%C%_fuzz_fuzz_holds_LDADD = $(FAKE_MACHINE) $(SVIPD_LIBS)
 %C%_fuzz_fuzz_moves_SOURCES = %D%/fuzz/fuzz_moves.c %D%/fuzz/replay.c
 %C%_fuzz_fuzz_moves_LDADD = $(SVIPD_LIBS)
 %C%_fuzz_fuzz_priorities_SOURCES = %D%/fuzz/fuzz_priorities.c %D%/fuzz/replay.c
@@ -175,7 +180,7 @@ TESTS += %D%/fuzz/check.sh
 %C%_fuzz_fuzz_sentinel_conf_SOURCES = %D%/fuzz/fuzz_sentinel_conf.c %D%/fuzz/replay.c
 %C%_fuzz_fuzz_sentinel_conf_LDADD = $(SVIPCTL_LIBS)
 %C%_fuzz_fuzz_show_SOURCES = %D%/fuzz/fuzz_show.c %D%/fuzz/replay.c
-%C%_fuzz_fuzz_show_LDADD = $(SVIPCTL_LIBS)
+%C%_fuzz_fuzz_show_LDADD = $(FAKE_MACHINE) $(SVIPCTL_LIBS)
 
 SECONDS = 60
 fuzz:
@@ -308,18 +313,20 @@ check-emulated:
 .PHONY: check-emulated
 
 # A test with %D%/unit/NAME.c alone needs no more than its line above; the archives give what it uses.
-LDADD = $(SVIPD_LIBS) $(CMOCKA_LIBS)
+LDADD = $(FAKE_MACHINE) $(SVIPD_LIBS) $(CMOCKA_LIBS)
 # The tests themselves take longer to optimise than to run. What they test is in the libraries.
 %D%/unit/%.o: CFLAGS := $(CFLAGS) -O0 -Wp,-U_FORTIFY_SOURCE
 %D%/unit/%.o: DEFS += -DSOURCE_TREE='"$(abs_top_srcdir)"'
 # The diagnoses once more, with a call in each basic block, so that test_causes can count their work.
-check_LIBRARIES = %D%/unit/libcounted.a
+check_LIBRARIES += %D%/unit/libcounted.a
 %C%_unit_libcounted_a_SOURCES = $(libdiagnosis_a_SOURCES)
 %C%_unit_libcounted_a_CFLAGS = $(AM_CFLAGS) -fsanitize-coverage=trace-pc
-%C%_unit_test_causes_LDADD = %D%/unit/libcounted.a libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
-%C%_unit_test_redis_conf_LDADD = libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
-%C%_unit_test_sentinel_conf_LDADD = libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
-%C%_unit_test_svipctl_LDADD = $(SVIPCTL_LIBS) $(CMOCKA_LIBS)
+%C%_unit_test_causes_LDADD = $(FAKE_MACHINE) %D%/unit/libcounted.a libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
+%C%_unit_test_redis_conf_LDADD = $(FAKE_MACHINE) libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
+%C%_unit_test_sentinel_conf_LDADD = $(FAKE_MACHINE) libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
+# This one shows that the real name service works in the sandbox.
+%C%_unit_test_sandbox_LDADD = $(SVIPD_LIBS) $(CMOCKA_LIBS)
+%C%_unit_test_svipctl_LDADD = $(FAKE_MACHINE) $(SVIPCTL_LIBS) $(CMOCKA_LIBS)
 noinst_HEADERS += \
 	%D%/unit/conf_temp.h \
 	%D%/unit/core_fixture.h \

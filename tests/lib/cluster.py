@@ -49,6 +49,9 @@ DOWN_AFTER = 5000  # not 30 s, which every test of a failover by Sentinel would 
 FAILOVER_TIMEOUT = 4000  # not 3 minutes: after a split vote, which happens by chance, the Sentinels wait for twice as long
 REDIS_LINES = "repl-diskless-sync-delay 0\n"  # not 5 s, which every cluster's start would wait
 
+# svipd reads the files of a cluster as another user.
+os.umask(0o022)
+
 
 def program(name, release=None):
     """The path of svipd or svipctl: from the environment, else from the tree; that of a release is beside it, in released/."""
@@ -180,7 +183,7 @@ class Cluster:
         print(self.dir, file=self._lock, flush=True)
         os.rename(self._lock.name, f"/run/{self.prefix}lock")  # others must not find it before it is locked
         names = [self.switch] + [h.ns for h in self.hosts.values()]
-        ip(*(f"netns add {n}" for n in names))
+        netns.add_namespaces(*names)
         for name in names:
             with netns.inside(name):
                 for key, value in (("ipv6/conf/default/accept_dad", 0), ("ipv6/conf/default/router_solicitations", 0)):

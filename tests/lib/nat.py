@@ -32,7 +32,7 @@ def container(c, name):
 def publish(c, name, more=""):
     """A container on that host, as a namespace behind an interface of its own, and its published ports."""
     host, ns = c.hosts[name], container(c, name)
-    ip(f"netns add {ns}")
+    netns.add_namespaces(ns)
     for n in (host.ns, ns):
         netns.run(n, "sysctl", "-qw", "net.ipv6.conf.default.accept_dad=0")
     ip(f"link add docker0 type veth peer name eth0 netns {ns}", "link set docker0 up", "addr add 172.17.0.1/24 dev docker0",

@@ -20,6 +20,10 @@ import sys
 import threading
 import time
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lib"))
+from netns import add_namespaces
+
 FENCE = os.path.abspath(sys.argv[1])
 A, B, C = (f"svipfence{os.getpid()}{c}" for c in "abc")
 MAC = {A: "02:00:00:00:09:01", B: "02:00:00:00:09:02"}
@@ -243,8 +247,8 @@ class Asker:
 
 
 def set_up():
+    add_namespaces(A, B, C)
     for ns in (A, B, C):
-        run("ip", "netns", "add", ns)
         run("ip", "link", "set", "lo", "up", ns=ns)
     link_up()
     run("ip", "link", "add", "vc", "netns", A, "type", "veth", "peer", "va", "netns", C)

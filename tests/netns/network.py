@@ -15,6 +15,10 @@ import sys
 import tempfile
 import time
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lib"))
+from netns import add_namespaces
+
 HANDS = os.path.abspath(sys.argv[1])
 A, B = (f"svipsmoke{os.getpid()}{c}" for c in "ab")
 V4, V6 = ["10.9.0.1", "10.9.0.2"], ["fd09::1", "fd09::2"]
@@ -87,8 +91,8 @@ def verdict(name, good, seen=""):
 
 
 def set_up():
+    add_namespaces(A, B)
     for ns in (A, B):
-        run("ip", "netns", "add", ns)
         run("ip", "link", "set", "lo", "up", ns=ns)
     link_up()
 

@@ -26,7 +26,7 @@ TESTS += %D%/rules
 	%D%/test_trigger.c \
 	%D%/test_trigger_evidence.c \
 	%D%/trigger_fixture.h
-%C%_rules_LDADD = $(SVIPD_LIBS)
+%C%_rules_LDADD = $(FAKE_MACHINE) $(SVIPD_LIBS)
 rules_cflags = -O0 -Wp,-U_FORTIFY_SOURCE
 %D%/%.o: CFLAGS := $(CFLAGS) $(rules_cflags)
 
@@ -34,7 +34,7 @@ rules_cflags = -O0 -Wp,-U_FORTIFY_SOURCE
 check-rules: export RULES_COMPILE = $(COMPILE) $(rules_cflags) $(BOUNDS_CFLAGS)
 check-rules: export RULES_LINK = $(CCLD) $(AM_CFLAGS) $(CFLAGS) $(AM_LDFLAGS) $(LDFLAGS)
 check-rules: export RULES_LIBS = %D%/table.$(OBJEXT) $(%C%_rules_LDADD) $(LIBS)
-check-rules: %D%/table.$(OBJEXT) $(noinst_LIBRARIES)
+check-rules: %D%/table.$(OBJEXT) $(FAKE_MACHINE) $(noinst_LIBRARIES)
 	python3 -B $(srcdir)/%D%/test_switches.py -q
 	python3 -B $(srcdir)/%D%/mutants.py $(FILES)
 .PHONY: check-rules

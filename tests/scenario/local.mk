@@ -96,7 +96,7 @@ TESTS += %D%/scenarios
 if COVERAGE
 %C%_scenarios_CPPFLAGS += -DSCENARIO_COVERAGE
 endif
-%C%_scenarios_LDADD = libsvipctl.a $(SVIPD_LIBS)
+%C%_scenarios_LDADD = $(FAKE_MACHINE) libsvipctl.a $(SVIPD_LIBS)
 # This story reads a page of the manual.
 %D%/%-test_everyday.o: DEFS += -DSOURCE_TREE='"$(abs_top_srcdir)"'
 

@@ -49,7 +49,6 @@ node_run(int host)
 	if (HERE->ending)
 		world_exit(0);
 	randombytes_set_implementation(&seeded);
-	unsetenv("NOTIFY_SOCKET");
 	snprintf(file, sizeof(file), "-f%s/%c.conf", world->directory, 'A' + host);
 	snprintf(socket, sizeof(socket), "-s%s/%c.sock", world->directory, 'A' + host);
 	snprintf(pidfile, sizeof(pidfile), "-p%s/%c.pid", world->directory, 'A' + host);

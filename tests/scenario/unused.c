@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The parts of the kernel and the system that play no part in a story: each call succeeds and does
  * nothing. The tests in network namespaces cover the real ones. */
-#include <stdio.h>
-
 #include "fence/fence.h"
 #include "net/control_socket.h"
 #include "net/ifcache.h"
@@ -13,7 +11,6 @@
 #include "os/realtime.h"
 #include "os/sandbox.h"
 #include "os/script.h"
-#include "os/sysctl.h"
 #include "vip/announcer.h"
 #include "vip/conflict.h"
 #include "vip/selftest.h"
@@ -265,24 +262,6 @@ control_socket_init(const char *path)
 void
 control_socket_fini(void)
 {
-}
-
-bool
-sysctl_ipv6_disabled(const char *interface)
-{
-	return false;
-}
-
-bool
-sysctl_tracks_connections(void)
-{
-	return false;
-}
-
-void
-sysctl_read(const char *path, char *out, size_t size)
-{
-	snprintf(out, size, "00000000-0000-4000-8000-000000000000");
 }
 
 bool

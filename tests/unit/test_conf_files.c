@@ -468,8 +468,6 @@ a_script_belongs_to_root_or_to_the_user_that_runs_it(void **state)
 
 	if (geteuid() != 0)
 		LEAVE_OUT_FOR_PRIVILEGE("root");
-	if (getpwnam("nobody") == NULL || getpwnam("daemon") == NULL)
-		LEAVE_OUT("needs the users nobody and daemon");
 	write_text("run", "#!/bin/sh\n", 0755);
 	assert_int_equal(chown(temp_path("run"), getpwnam("daemon")->pw_uid, 0), 0);
 	settings_free(load_ok(text));

@@ -190,8 +190,7 @@ what_is_not_read_is_named_in_a_line(void **state)
 		settings_free(load(text));
 		rest = notes = strdup(told());
 		while ((line = strsep(&rest, "\n")) != NULL) {
-			if (*line != '\0' && strstr(line, "\"eth0\" does not exist") == NULL &&
-			    strstr(line, "own user") == NULL)
+			if (*line != '\0' && strstr(line, "own user") == NULL)
 				strcat(strcat(all, line), "\n");
 		}
 		free(notes);

@@ -5,8 +5,12 @@
 #include <stddef.h>
 
 #include <cmocka.h>
+#include <fcntl.h>
+#include <net/if.h>
 #include <netinet/in.h>
+#include <sched.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -67,14 +71,52 @@ only_the_given_addresses_are_heard_until_all_are_again(void **state)
 	close(fd);
 }
 
+static bool
+has_ipv6_loopback(void)
+{
+	struct sockaddr_in6 at = { .sin6_family = AF_INET6, .sin6_addr = IN6ADDR_LOOPBACK_INIT };
+	int fd = socket(AF_INET6, SOCK_DGRAM, 0);
+	bool bound = bind(fd, (struct sockaddr *)&at, sizeof(at)) == 0;
+
+	close(fd);
+	return bound;
+}
+
+/* Moves this process to a new network namespace with IPv6. Returns false if that is not allowed. */
+static bool
+enter_own_network(void)
+{
+	struct ifreq up = { .ifr_name = "lo", .ifr_flags = IFF_UP };
+	int fd;
+
+	if (unshare(CLONE_NEWNET) == -1 && unshare(CLONE_NEWUSER | CLONE_NEWNET) == -1)
+		return false;
+	/* The namespace may have inherited this setting. The caller checks the outcome. */
+	fd = open("/proc/sys/net/ipv6/conf/lo/disable_ipv6", O_WRONLY);
+	(void)!write(fd, "0", 1);
+	close(fd);
+	fd = socket(AF_INET, SOCK_DGRAM, 0);
+	(void)ioctl(fd, SIOCSIFFLAGS, &up);
+	close(fd);
+	return true;
+}
+
+/* The subject is the kernel's own filter, which cannot be faked. */
 static void
 ipv6_addresses_are_compared_as_a_whole(void **state)
 {
 	struct svip_addr some[SVIP_NODES_MAX];
-	int fd = heartbeat_socket_open(6, 0);
+	int fd;
 
-	if (fd < 0 || !hears(fd, "::1", "::1"))
-		LEAVE_OUT("no IPv6 here");
+	if (!has_ipv6_loopback() && !enter_own_network())
+		LEAVE_OUT_FOR_PRIVILEGE("network namespaces");
+	if (!has_ipv6_loopback())
+		LEAVE_OUT("the kernel provides no IPv6, even in a new network namespace");
+	fd = heartbeat_socket_open(6, 0);
+	if (fd < 0)
+		LEAVE_OUT_IF_EMULATED("lacks a socket option");
+	assert_true(fd >= 0);
+	assert_true(hears(fd, "::1", "::1"));
 	for (int i = 0; i < SVIP_NODES_MAX; i++)
 		some[i] = address("fd00::1");
 	assert_int_equal(heartbeat_socket_only(fd, some, SVIP_NODES_MAX), 0);

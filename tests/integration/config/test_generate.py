@@ -45,7 +45,9 @@ def test_it_finds_what_there_is_and_svipd_takes_it_once_the_addresses_are_filled
     host = c.hosts["h2"]
     key = host.dir / "generated.key"
     subprocess.run([program("svipctl"), "keygen", str(key)], check=True)
-    text = text.replace("/etc/svipd/key\"", f"{key}\"", 1)
+    # The default user depends on the machine, and under systemd "svipd -t" reads the key as that user.
+    shutil.chown(key, "nobody", "nogroup")
+    text = 'user = "nobody"\n' + text.replace("/etc/svipd/key\"", f"{key}\"", 1)
     file = host.dir / "generated.conf"
 
     def judged():
