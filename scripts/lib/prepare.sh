@@ -120,6 +120,34 @@ refuse_old_redis()
 	esac
 }
 
+# Automake's configure refuses these characters (AM_SANITY_CHECK), but only after the packages have been installed.
+refuse_unbuildable_path()
+{
+	unsafe='\"#$&'\''`'
+	case $build in
+	*["$unsafe"]* | *'
+'*)
+		if [ -z "${BUILD:-}" ]; then remedy="move or rename $here"; else remedy="set BUILD to another directory"; fi
+		die "autotools cannot build in $build, because the path has a line break or one of $unsafe: $remedy"
+		;;
+	esac
+	source_path=$(realpath -m --relative-to="$build" "$here")
+	case $source_path in
+	*["$unsafe"]* | *[[:space:]]*)
+		die "autotools cannot build in $build, because the path from there to the source, $source_path, has white" \
+		    "space or one of $unsafe: move or rename $here"
+		;;
+	esac
+}
+
+refuse_untestable_path()
+{
+	refuse_unbuildable_path
+	case $here in
+	*:*) die "the demo and the tests cannot run in $here, because PYTHONPATH cannot hold a colon: move or rename it" ;;
+	esac
+}
+
 # need_packages PACKAGE...: installs those that aren't there yet.
 need_packages()
 {
@@ -151,6 +179,7 @@ do_deps()
 # it gets a relative one.
 configured()
 {
+	refuse_unbuildable_path
 	# shellcheck disable=SC2086 # a list
 	need_packages $build_packages "$@"
 	cd "$here"

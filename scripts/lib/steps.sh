@@ -15,7 +15,7 @@ say()
 
 die()
 {
-	echo "bootstrap: $*" >&2
+	printf 'bootstrap: %s\n' "$*" >&2
 	exit 1
 }
 

@@ -45,27 +45,27 @@ def test_a_step_that_ends_at_once_does_not_hang(tmp_path):
 
 @pytest.fixture
 def bootstrap(tmp_path):
-    """bootstrap(command, stubs, **environment) runs a copy of the scripts, and returns all that they print.
+    """bootstrap(command, stubs, where, **environment) runs a copy of the scripts, and returns all that they print.
 
     A stub is a line of shell, or None for a missing program. By default, root runs it, and has all packages.
     The copy has no sources, so a run ends at "generating configure" at the latest.
     """
-    for directory in "scripts", "tests/privileges":
-        shutil.copytree(REPO / directory, tmp_path / directory)
-    shutil.copy(REPO / "bootstrap", tmp_path)
     programs = tmp_path / "bin"
     programs.mkdir()
-    for name in "dirname", "env", "grep", "head", "mkdir", "rm", "sed", "sleep", "tail":
+    for name in "dirname", "env", "grep", "head", "mkdir", "realpath", "rm", "sed", "sleep", "tail":
         (programs / name).symlink_to(shutil.which(name))
     defaults = {"apt-get": "exit 1", "autoreconf": "exit 1", "dpkg-query": "echo installed", "id": "echo 0",
                 "stat": "echo 0", "uname": "echo x86_64", "unshare": "exit 0", **stub_redis("7.0.15")}
 
-    def run(command, stubs, **environment):
+    def run(command, stubs, where=tmp_path, **environment):
+        for directory in "scripts", "tests/privileges":
+            shutil.copytree(REPO / directory, where / directory)
+        shutil.copy(REPO / "bootstrap", where)
         for name, line in {**defaults, **stubs}.items():
             if line:
                 (programs / name).write_text(f"#!/bin/sh\n{line}\n")
                 (programs / name).chmod(0o755)
-        done = subprocess.run([tmp_path / "bootstrap", command], env={"PATH": str(programs), **environment},
+        done = subprocess.run([where / "bootstrap", command], env={"PATH": str(programs), **environment},
                               capture_output=True, text=True, timeout=60)
         assert done.returncode == 1, done
         return done.stdout + done.stderr
@@ -114,3 +114,24 @@ def test_without_apt_it_advises_autoreconf_if_configure_is_missing(bootstrap, tm
         (tmp_path / "configure").touch()
     said = bootstrap("build", {"apt-get": None})
     assert said.endswith(f"then run: {'autoreconf -fi && ' if checkout else ''}./configure && make\n"), said
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("command", ["demo", "check", "build"])
+@pytest.mark.parametrize("name", ["Ann's", "R&D", "C#", "a$b", 'a"b', "a\\c", "a`b", "a\nb"])
+def test_a_directory_that_autotools_refuse_is_refused_before_anything_is_installed(bootstrap, tmp_path, command, name):
+    said = bootstrap(command, {"dpkg-query": "exit 1"}, tmp_path / name)
+    assert said.startswith("bootstrap: autotools cannot build in"), said
+    assert said.endswith(f"move or rename {tmp_path / name}\n"), said
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("command, name, build, words", [
+    ("check", "my work", None, "generating configure"),
+    ("check", "my work", "outside", "the path from there to the source, ../my work, has white space"),
+    ("check", "plain", "R&D", "set BUILD to another directory"),
+    ("check", "a:b", None, "PYTHONPATH cannot hold a colon"),
+    ("build", "a:b", None, "generating configure")])
+def test_a_space_or_a_colon_is_refused_only_where_it_breaks_something(bootstrap, tmp_path, command, name, build, words):
+    said = bootstrap(command, {}, tmp_path / name, **({"BUILD": str(tmp_path / build)} if build else {}))
+    assert words in said, said
