@@ -9,6 +9,7 @@
 
 #include "os/clock.h"
 #include "redis/probe.h"
+#include "redis/redis_server.h"
 #include "runtime/context.h"
 #include "runtime/host_names.h"
 #include "runtime/ipc_server.h"
@@ -219,6 +220,7 @@ setup_check_start(void)
 		s->modules = 0;
 		s->id = d->slot[i].conf->id;
 		n_results = i + 1;
+		redis_server_recheck_rewrite(d->redis, i);
 	}
 	for (int k = 0; k < d->set->n_nodes + d->set->n_sentinels; k++) {
 		bool sentinel = k >= d->set->n_nodes;

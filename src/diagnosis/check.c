@@ -331,7 +331,7 @@ put_rewrite(struct table *t, const struct report *r)
 		if (!r->slot[i].snapshot.rewrite_failed)
 			continue;
 		put(t, "config-rewrite", DEGRADED,
-		    "let Redis write ‹redis›.conf and its directory, and run «CONFIG REWRITE»; a restart of svipd then clears this warning",
+		    "let Redis write ‹redis›.conf and its directory, and run «CONFIG REWRITE»; with Redis 6.2, this warning then stays until svipd restarts",
 		    "CONFIG REWRITE has failed on the local Redis, %s, so a restart may give it an outdated role",
 		    text_host(&r->slot[i].conf->redis));
 		return;

@@ -45,11 +45,38 @@ redis_server_config_access(const struct redis_server *set, int instance)
 	return set->link[instance].config_access;
 }
 
+/* A restart or CONFIG RESETSTAT sets the count to 0. Any other change needs a success. */
+static void
+on_commandstats(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct link *l = ((struct rkeep *)ctx)->ctx;
+	int rewrites = config_reply_rewrites(reply);
+
+	if (rewrites == -1)
+		return;
+	if (l->rewrites != -1 && rewrites != l->rewrites && rewrites != 0)
+		l->rewrite_failed = false;
+	l->rewrites = rewrites;
+}
+
+void
+redis_server_recheck_rewrite(struct redis_server *set, int instance)
+{
+	struct link *l = &set->link[instance];
+
+	if (l->rewrite_failed)
+		(void)rconn_ask(
+		    l->keep.conn, RCONN_WORDS("INFO", "commandstats"), on_commandstats, 0);
+}
+
 void
 redis_server_note_rewrite(struct link *l, const struct redisReply *reply)
 {
-	if (config_result(reply) != CONFIG_NO_ANSWER)
-		l->rewrite_failed = config_result(reply) == CONFIG_FAILED;
+	if (config_result(reply) == CONFIG_NO_ANSWER)
+		return;
+	l->rewrite_failed = config_result(reply) == CONFIG_FAILED;
+	l->rewrites = -1;
+	redis_server_recheck_rewrite(l->set, l->instance);
 }
 
 bool

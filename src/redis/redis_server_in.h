@@ -40,6 +40,7 @@ struct link {
 	int min_replicas;       /* min-replicas-to-write, as last read */
 	enum redis_server_result config_access;
 	bool rewrite_failed;
+	int rewrites; /* config_reply_rewrites() after that failure; -1: not read yet */
 	struct reply_upstream upstream; /* from the last reply to ROLE */
 	/*
 	 * The next two fields are reset with each connection, because Redis may have restarted.

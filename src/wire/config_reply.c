@@ -152,3 +152,19 @@ config_reply_modules_at_start(int modules, const struct redisReply *commandstats
 	}
 	return added <= 0 ? modules : added < modules ? modules - (int)added : 0;
 }
+
+int
+config_reply_rewrites(const struct redisReply *commandstats)
+{
+	struct span info, rest, line, name;
+	int64_t n = 0;
+
+	if (!reply_span(commandstats, &info))
+		return -1;
+	while (reply_next(&info, '\n', &rest)) {
+		if (reply_next(&rest, '\r', &line) && reply_next(&line, ':', &name) &&
+		    reply_is(name, "cmdstat_config|rewrite"))
+			n = count_successes(line);
+	}
+	return n >= 0 && n <= INT32_MAX ? (int)n : -1;
+}

@@ -54,4 +54,10 @@ int config_reply_modules(const struct redisReply *);
  */
 int config_reply_modules_at_start(int modules, const struct redisReply *commandstats);
 
+/*
+ * Returns how often CONFIG REWRITE has succeeded according to a reply to INFO commandstats, or -1
+ * for an error. Redis 6.2 does not count subcommands, so the result is always 0 there.
+ */
+int config_reply_rewrites(const struct redisReply *commandstats);
+
 #endif

@@ -84,6 +84,7 @@ check_setting(const struct redisReply *r)
 	MUST(!config_reply_field(r, "redis_version", version, sizeof(version)) ||
 	     strlen(version) < sizeof(version));
 	MUST(config_reply_modules_at_start(config_reply_modules(r), r) >= 0);
+	MUST(config_reply_rewrites(r) >= -1);
 	if (length == SETTING_UNKNOWN) {
 		MUST(number == SETTING_UNKNOWN);
 		return;

@@ -760,13 +760,14 @@ def read_epochs(c):
 
 def warnings_of_check(host):
     rows = json.loads(host.sh("svipctl -j check || true"))["checks"]
-    return {row["name"] for row in rows if row["verdict"] != "ok"} & {"aof-write-error"}
+    return {row["name"] for row in rows if row["verdict"] != "ok"} & {"aof-write-error", "config-rewrite"}
 
 
 @on_hosts
 def test_the_files_are_written_again_after_a_full_disk(make_cluster, product):
     c, hosts, keys = damage_all_files(make_cluster, product)
     assert "aof-write-error" in warnings_of_check(hosts[0])
+    assert any("config-rewrite" in warnings_of_check(host) for host in hosts)
     for host in hosts * 2:
         eventually(lambda: info(c, host.name)["aof_rewrite_in_progress"] == "0", "no rewrite is running")
         host.follows("A disk was full", own=ASKPASS)
