@@ -282,7 +282,7 @@ describe_request(
 		if (handover_is_dead(h) || (r->profile != NULL && r->profile->linked))
 			h->request.choices |= request_choice(r->run_id);
 	}
-	h->request.beside = s->node != -1 && s->node == p->facts.replica[likely].node;
+	h->request.unguarded = s->node != -1 && s->node == p->facts.replica[likely].node;
 	h->request.chosen = p->facts.replica[p->plan.target].data.at;
 	if (!handover_is_dead(h) && h->target < h->request.chosen.offset)
 		h->request.chosen.offset = h->target;

@@ -96,7 +96,7 @@ adopt(struct request *f, const struct record_request *r, svip_ms now)
 		.leader = r->leader,
 		.epoch = r->epoch,
 		.choices = r->choices,
-		.beside = r->beside,
+		.unguarded = r->unguarded,
 		.begun = r->begun,
 		.at = now - r->age_ms,
 		.seen = now - r->seen_ms };
@@ -228,7 +228,7 @@ pending_end(const struct request *f, const struct request_facts *facts)
 
 	if (f->state == REQUEST_NONE || f->state == REQUEST_ENDED || f->superseded)
 		return 0;
-	if (f->state == REQUEST_PROMOTED || (f->beside && !facts->stopped))
+	if (f->state == REQUEST_PROMOTED || (f->unguarded && !facts->stopped))
 		until = max_ms(until, f->seen + facts->patience_ms);
 	if (!facts->stopped)
 		until = max_ms(until, f->at + REQUEST_PROMOTION_MS + REQUEST_SEEN_MS);
@@ -319,7 +319,7 @@ request_tell(const struct request *f, svip_ms now, struct record_request *r)
 		.leader = f->leader,
 		.epoch = f->epoch,
 		.choices = f->choices,
-		.beside = f->beside,
+		.unguarded = f->unguarded,
 		.begun = f->begun,
 		.age_ms = now - f->at,
 		.seen_ms = now - f->seen };
@@ -361,7 +361,7 @@ request_heard(struct request *f, const struct record_request *r, svip_ms now)
 	}
 	if (f->state != REQUEST_OPEN)
 		return r->state == REQUEST_OPEN;
-	f->beside |= r->beside;
+	f->unguarded |= r->unguarded;
 	if (r->begun)
 		sight(f, now - r->seen_ms);
 	if (r->state == REQUEST_ENDED)

@@ -71,9 +71,10 @@ struct request {
 	uint32_t leader;  /* request_leader_id() */
 	uint64_t epoch;   /* of the master that is to be replaced */
 	uint64_t choices; /* request_choice() of each replica that may be promoted, ORed */
-	bool beside;      /* the replica to be promoted runs on the leader's host */
-	bool begun;       /* some node has seen the leader in this failover */
-	svip_ms at;       /* when it was requested */
+	/* If the leader is cut off, it may complete the failover before any svipd cancels it. */
+	bool unguarded;
+	bool begun; /* some node has seen the leader in this failover */
+	svip_ms at; /* when it was requested */
 	/* When some node last saw the leader in this failover. Initially equal to `at`. */
 	svip_ms seen;
 

@@ -123,7 +123,7 @@ check_target(int instance, int sentinel, struct request_watch *w, struct replica
 	if (!host_names_resolve(&c->host) || !svip_host_addr(&c->host, &addr))
 		return;
 	if (strcmp(c->host.name, d->set->sentinel[sentinel].name) == 0)
-		f->beside = true;
+		f->unguarded = true;
 	/*
 	 * Probe the chosen replica directly if Sentinel lists it as down, or is slow. Sentinel's
 	 * lost connection proves nothing, because the promotion itself closes that connection.
@@ -454,7 +454,7 @@ request_watch_begin(int instance, const struct failover_request *r)
 	        .leader = request_leader_id(c, r->sentinel),
 	        .epoch = r->epoch,
 	        .choices = r->choices,
-	        .beside = r->beside },
+	        .unguarded = r->unguarded },
 	    now);
 	w = watch_of(instance);
 	if (w == NULL)

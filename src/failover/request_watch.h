@@ -12,7 +12,7 @@ struct failover_request {
 	int sentinel;
 	uint64_t epoch;   /* of the master */
 	uint64_t choices; /* as in struct request */
-	bool beside;      /* as in struct request */
+	bool unguarded;   /* as in struct request */
 	/* The chosen replica's replication id and offset; replication id 0 if unknown. */
 	struct position chosen;
 };

@@ -9,7 +9,7 @@ enum { WRITE_END_PRESENT = 1 << 0, WRITE_END_FINAL = 1 << 1, WRITE_END_RATE_SHIF
 
 enum {
 	REQUEST_STATE_MASK = 3,
-	REQUEST_BESIDE = 1 << 2,
+	REQUEST_UNGUARDED = 1 << 2,
 	REQUEST_BEGUN = 1 << 3,
 	REQUEST_SEEN_SHIFT = 16,
 	REQUEST_AGE_SHIFT = 40,
@@ -115,7 +115,7 @@ put_request(const struct record_request *r)
 
 	return (struct fields){ r->epoch, (uint64_t)r->id << 32 | r->leader, r->choices,
 		age << REQUEST_AGE_SHIFT | seen << REQUEST_SEEN_SHIFT |
-		    (r->begun ? REQUEST_BEGUN : 0u) | (r->beside ? REQUEST_BESIDE : 0u) |
+		    (r->begun ? REQUEST_BEGUN : 0u) | (r->unguarded ? REQUEST_UNGUARDED : 0u) |
 		    r->state };
 }
 
@@ -127,7 +127,7 @@ get_request(const struct fields *f, struct record_request *r)
 		.leader = (uint32_t)f->at32,
 		.epoch = f->at24,
 		.choices = f->at40,
-		.beside = (f->at48 & REQUEST_BESIDE) != 0,
+		.unguarded = (f->at48 & REQUEST_UNGUARDED) != 0,
 		.begun = (f->at48 & REQUEST_BEGUN) != 0,
 		.age_ms = (svip_ms)(f->at48 >> REQUEST_AGE_SHIFT),
 		.seen_ms = (svip_ms)(f->at48 >> REQUEST_SEEN_SHIFT & REQUEST_AGE_MAX) };

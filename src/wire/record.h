@@ -59,7 +59,7 @@ struct record_request {
 	uint32_t id; /* not 0 */
 	uint32_t leader;
 	uint64_t epoch, choices;
-	bool beside, begun;
+	bool unguarded, begun;
 	svip_ms age_ms;  /* since the request */
 	svip_ms seen_ms; /* since the leading Sentinel was last seen in this failover */
 };

@@ -234,7 +234,7 @@ static void
 a_silent_leader_is_waited_for_as_long_as_it_could_promote(void **state)
 {
 	static const struct {
-		bool beside, stopped;
+		bool unguarded, stopped;
 		svip_ms ms;
 	} cases[] = { { false, false, 5450 }, { true, false, PATIENCE_MS },
 		{ true, true, REQUEST_SEEN_MS } };
@@ -243,7 +243,7 @@ a_silent_leader_is_waited_for_as_long_as_it_could_promote(void **state)
 		start(state);
 		step();
 		answers = false;
-		f.beside = cases[i].beside;
+		f.unguarded = cases[i].unguarded;
 		facts.stopped = cases[i].stopped;
 		assert_int_equal(until_free(), cases[i].ms);
 		assert_int_equal(until_cancel(), NEVER);
@@ -305,7 +305,7 @@ a_request_survives_the_wire(void **state)
 	struct record sent = { .kind = RECORD_REQUEST }, got;
 	struct hb_instance in;
 
-	f.beside = true;
+	f.unguarded = true;
 	f.leader = 0xfedcba98;
 	now += 70000;
 	step();
@@ -314,7 +314,7 @@ a_request_survives_the_wire(void **state)
 	assert_true(record_decode(RECORD_REQUEST, &in, &got));
 	assert_true(got.request.state == REQUEST_OPEN && got.request.id == 1 &&
 	            got.request.leader == 0xfedcba98 && got.request.epoch == EPOCH &&
-	            got.request.choices == f.choices && got.request.beside && got.request.begun);
+	            got.request.choices == f.choices && got.request.unguarded && got.request.begun);
 	assert_int_equal(got.request.age_ms, 70059);
 	assert_int_equal(got.request.seen_ms, 9);
 	in.yield_id &= ~(uint64_t)3;
