@@ -158,14 +158,16 @@ explain_missing(const struct survey_sentinel *s)
 }
 
 bool
-readiness_check_majority(const struct survey *f, struct readiness *v)
+readiness_check_majority(const struct survey *f, enum readiness_host lost, struct readiness *v)
 {
 	const struct survey_sentinel *missing = NULL;
 	int remaining = 0;
 
 	for (const struct survey_sentinel *s = f->sentinel; s < f->sentinel + f->n_sentinels; s++) {
-		remaining += s->confirms && !s->local;
-		if (!s->confirms && !s->local)
+		if (lost == MASTERS_HOST ? s->with_master : s->local)
+			continue;
+		remaining += s->confirms;
+		if (!s->confirms)
 			missing = s;
 	}
 	if (remaining >= f->majority)
@@ -173,7 +175,8 @@ readiness_check_majority(const struct survey *f, struct readiness *v)
 	return readiness_refuse(v, CODE_SENTINEL_MAJORITY,
 	    text_of(
 	        "if %s failed, no node could acquire the VIP: that needs %d of the %d Sentinels, and only %d would be left%s",
-	        f->subject, f->majority, f->n_sentinels, remaining,
+	        lost == MASTERS_HOST ? "the master's host" : "this host", f->majority,
+	        f->n_sentinels, remaining,
 	        missing == NULL ? ""
 	                        : text_of(", because Sentinel %s %s", text_host(missing->host),
 	                              explain_missing(missing))),
@@ -196,7 +199,7 @@ check_sentinels(const struct survey *f, struct readiness *v)
 			    text_of("Sentinel %s is running a failover", text_host(s->host)),
 			    "wait for it; Sentinel ends it within its failover-timeout");
 	}
-	if (!readiness_check_majority(f, v))
+	if (!readiness_check_majority(f, THIS_HOST, v))
 		return false;
 	for (const struct survey_sentinel *s = f->sentinel; s < end; s++) {
 		if (!s->confirms || s->tilt)
@@ -721,7 +724,23 @@ check_votes_arrive(const struct survey *f, struct readiness *v)
 	return true;
 }
 
-/* A handover needs no election, so any other obstacle to one does not hold up planned work. */
+/*
+ * On a standby: checks that the Sentinels would let it take over if the master's host failed. The
+ * periodic check judges that for `status` and `members`, so its verdict holds here, too. It takes
+ * some seconds to confirm an obstacle, so the majority is also counted afresh.
+ */
+static bool
+check_sentinels_for_takeover(const struct survey *f, struct readiness *v)
+{
+	if (f->holds || f->bystander)
+		return true;
+	if (!readiness_check_majority(f, MASTERS_HOST, v))
+		return false;
+	return f->takeover_obstacle == NULL ||
+	       readiness_refuse(v, f->takeover_cause, f->takeover_obstacle, f->takeover_advice);
+}
+
+/* A handover needs no election, so any other obstacle to one does not hold up the holder. */
 static void
 mention_election(const struct survey *f, struct readiness *v)
 {
@@ -757,7 +776,8 @@ readiness_judge(const struct survey *f, struct readiness *v)
 {
 	*v = (struct readiness){ 0 };
 	v->ready = check_nodes(f, v) && readiness_check_enabled(f, v) && check_sentinels(f, v) &&
-	           check_votes_arrive(f, v) && (f->bystander || check_replicas(f, v));
+	           check_votes_arrive(f, v) && check_sentinels_for_takeover(f, v) &&
+	           (f->bystander || check_replicas(f, v));
 	if (!v->ready)
 		return;
 	describe_ready(f, v);

@@ -11,12 +11,15 @@
 /* A replica whose last reply to Sentinel is older than this does not answer. */
 enum { READINESS_SILENT_MS = 5000 };
 
+enum readiness_host { THIS_HOST, MASTERS_HOST };
+
 bool readiness_refuse(
     struct readiness *v, enum cause_code cause, const char *text, const char *next);
 bool readiness_check_announced(
     const struct survey *, const struct survey_sentinel *, struct readiness *);
 bool readiness_check_election(const struct survey *f, struct readiness *v);
-bool readiness_check_majority(const struct survey *f, struct readiness *v);
+/* Checks that a majority of the Sentinels would outlive that host. THIS_HOST is for wait-ready. */
+bool readiness_check_majority(const struct survey *, enum readiness_host lost, struct readiness *);
 bool readiness_check_sync(
     const struct survey *f, const struct svip_host *replica, const char *who, struct readiness *v);
 bool readiness_check_min_replicas(const struct survey *f, struct readiness *v);

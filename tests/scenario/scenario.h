@@ -190,7 +190,10 @@ const char *svipctl_why(int host);
 const char *svipctl_health(int host);
 /* Runs `svipctl handover` with these options, such as "now", to its end. Returns the last JSON. */
 const char *svipctl_handover(int host, const char *options);
-/* Runs `svipctl wait-ready` for at most so long. Returns the last JSON. */
+/*
+ * Runs `svipctl wait-ready` for at most so long. Returns the last JSON. The story fails if it
+ * succeeds on a host that cannot take over according to `members`.
+ */
 const char *svipctl_wait_ready(int host, int ms);
 /* Returns the status and text of the HTTP check /replica/NAME, which needs metrics-listen. */
 #define replica_check(host) svipctl(host, "GET /replica")

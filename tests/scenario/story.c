@@ -274,16 +274,49 @@ svipctl_handover(int h, const char *options)
 	return answer;
 }
 
+/*
+ * Fails the story if `members` says that this host cannot take over. Priority 0 is exempt: it is
+ * the operator's choice, and must not hold up a rolling reboot.
+ */
+static void
+check_members_agrees(int h)
+{
+	json_t *answer = json_loads(svipctl(h, "members"), 0, NULL), *member;
+	json_t *instance = json_array_get(json_object_get(answer, "instances"), 0);
+	const char *own = text("10.0.0.%d", 11 + h);
+	bool found = false;
+	size_t i;
+
+	json_array_foreach(json_object_get(instance, "members"), i, member) {
+		const char *obstacle = json_string_value(json_object_get(member, "obstacle"));
+
+		if (strcmp(json_string_value(json_object_get(member, "host")), own) != 0)
+			continue;
+		found = true;
+		if (json_is_false(json_object_get(member, "can_take_over")) &&
+		    strcmp(obstacle, "priority-0") != 0)
+			world_fail(
+			    "wait-ready succeeds on %s, but members says no: %s", own, obstacle);
+	}
+	CHECK(found);
+	json_decref(answer);
+}
+
 const char *
 svipctl_wait_ready(int h, int ms)
 {
+	static char ready[sizeof(world->answer)];
 	const char *answer = svipctl(h, "ready " MASTER_NAME);
 
 	for (; ms > 0 && strstr(answer, "\"ready\":true") == NULL; ms -= 200) {
 		run(200);
 		answer = svipctl(h, "ready " MASTER_NAME " progress");
 	}
-	return answer;
+	if (strstr(answer, "\"ready\":true") == NULL)
+		return answer;
+	memcpy(ready, answer, strlen(answer) + 1);
+	check_members_agrees(h);
+	return ready;
 }
 
 static const char *

@@ -237,3 +237,102 @@ STORY(maintenance_does_not_stop_planned_work_if_a_crash_is_left_to_sentinel)
 	run(NOTICE_MS);
 	SAYS(svipctl_wait_ready(A, 10000), "\"ready\":true");
 }
+
+/* ---- wait-ready and members ---- */
+
+SWEEP_BY(a_standby_without_its_sentinel_is_not_ready, 0, 2, 1)
+{
+	start(.names = at > 0, .sentinel_names = at > 1);
+	crash_sentinel(B);
+	run(30000);
+	SAYS(svipctl_wait_ready(B, 3000),
+	    "sentinel-majority*if the master's host failed*Sentinel *does not answer");
+	start_sentinel(B);
+	SAYS(svipctl_wait_ready(B, 30000), "\"ready\":true");
+}
+
+STORY(a_standby_is_ready_without_its_sentinel_if_a_majority_remains)
+{
+	start(.hosts = 5);
+	crash_sentinel(B);
+	run(30000);
+	SAYS(svipctl_wait_ready(B, 3000), "\"ready\":true");
+}
+
+static void
+stop_sentinel(int h)
+{
+	crash_sentinel(h);
+}
+
+static void
+hang_sentinel(int h)
+{
+	freeze_sentinel(h, true);
+}
+
+static void
+tilt_sentinel(int h)
+{
+	freeze_sentinel(h, true);
+	run(3000);
+	freeze_sentinel(h, false);
+}
+
+static void
+deny_replica_list(int h)
+{
+	refuse(h, SENTINEL_PORT, BY_SVIPD, "SENTINEL REPLICAS", NOPERM);
+}
+
+static void
+raise_quorum(int h)
+{
+	for (int k = A; k <= C; k++)
+		tell_sentinel(k, "SENTINEL SET mymaster quorum 3");
+}
+
+static void
+break_replication(int h)
+{
+	lock_out(h, true);
+}
+
+static void
+begin_maintenance(int h)
+{
+	svipctl(h, "maintenance on");
+}
+
+static void
+close_redis_port(int h)
+{
+	filter_redis_port(h, PORT_DROPS);
+}
+
+static void
+fill_own_disk(int h)
+{
+	fill_disk(h, true);
+	tell_redis(h, "SAVE");
+}
+
+static void (*const readiness_faults[])(int) = { stop_sentinel, hang_sentinel, tilt_sentinel,
+	deny_replica_list, raise_quorum, break_replication, begin_maintenance, close_redis_port,
+	fill_own_disk, crash_redis, cut_heartbeats };
+enum { READINESS_FAULTS = sizeof(readiness_faults) / sizeof(readiness_faults[0]) };
+
+/* svipctl_wait_ready() makes the comparison. Each fault hits each host, with both settings. */
+SWEEP_BY(wait_ready_never_succeeds_where_members_says_no, 0, 6 * READINESS_FAULTS - 1, 1)
+{
+	int fault = at / 6, hit = at % 3;
+	bool manual = at / 3 % 2 == 1;
+
+	start(.manual = manual);
+	readiness_faults[fault](hit);
+	for (int round = 0; round < 2; round++) {
+		run(10000);
+		for (int h = A; h <= C; h++)
+			(void)svipctl_wait_ready(h, 1000);
+	}
+}

@@ -41,6 +41,7 @@ healthy(int self)
 	for (int k = 0; k < 3; k++) {
 		f.sentinel[k] = (struct survey_sentinel){ .host = &host[k],
 			.local = k == self,
+			.with_master = k == 0,
 			.node = k,
 			.names = &host[0],
 			.monitor = { .quorum = 2,
