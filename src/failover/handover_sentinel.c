@@ -13,15 +13,21 @@ is_left(const struct handover *h, const struct handover_facts *f, int sentinel)
 }
 
 /*
- * Except for an operator's handover, a Sentinel on the master's host is the last choice. If that
- * host is shutting down, the Sentinel stops next, and replicas that it has not reconfigured by then
- * stay as they are for failover-timeout. If the host is failing, some nodes may reach the Sentinel
- * and others not.
+ * Unless an operator moves a live master, a Sentinel on the master's host is the last choice. If
+ * that host is shutting down, the Sentinel stops next, and replicas that it has not reconfigured by
+ * then stay as they are for failover-timeout. If the host is failing, some nodes may reach the
+ * Sentinel and others not. If Redis hangs on a frozen disk, so will the Sentinel at its first step.
  */
+static bool
+avoids_masters_host(const struct handover *h)
+{
+	return h->opt.kind != HANDOVER_OPERATOR || handover_is_dead(h);
+}
+
 bool
 handover_may_ask(const struct handover *h, const struct handover_facts *f, int sentinel)
 {
-	bool avoid = h->opt.kind != HANDOVER_OPERATOR;
+	bool avoid = avoids_masters_host(h);
 
 	for (int i = 0; avoid && f->local[sentinel] && i < f->n_sentinels; i++) {
 		if (is_left(h, f, i) && !f->local[i])
@@ -43,7 +49,7 @@ comes_first(const struct handover *h, const struct handover_facts *f, int a, int
 {
 	if (f->aborted[a] != f->aborted[b])
 		return f->aborted[a];
-	if (f->local[a] != f->local[b] && h->opt.kind != HANDOVER_OPERATOR)
+	if (f->local[a] != f->local[b] && avoids_masters_host(h))
 		return f->local[b];
 	return (svip_host_order(&f->sentinel[a], &f->sentinel[b]) < 0) != f->reversed;
 }

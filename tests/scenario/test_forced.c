@@ -150,3 +150,25 @@ STORY(force_prefers_no_replica_for_an_outdated_replication_id)
 	SAYS(svipctl_handover(B, "force"), SUCCESS);
 	CHECK(holder() == B);
 }
+
+/* Redis hangs in a write to that disk. Its Sentinel answers until it has to save its own file. */
+SWEEP_BY(a_master_on_a_frozen_disk_is_replaced_through_another_host, A, C, 1)
+{
+	start();
+	stall_disk(A, 25000);
+	freeze_redis(A, true);
+	run(6000);
+	SAYS(svipctl_handover(at, "force"), SUCCESS);
+	never("svipd.? > sentinel.A: SENTINEL FAILOVER");
+	run(3000);
+	CHECK(holder() == master() && master() != A);
+}
+
+/* The master works, so its Sentinel is as good as any, and is asked as in other handovers. */
+STORY(a_forced_handover_of_a_live_master_avoids_no_sentinel)
+{
+	start();
+	stall_disk(B, 25000);
+	SAYS(svipctl_handover(A, "force now to=10.0.0.13"), SUCCESS);
+	CHECK(count("svipd.A > sentinel.A: SENTINEL FAILOVER") == 1);
+}
