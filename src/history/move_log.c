@@ -62,6 +62,10 @@ evidence(const struct context *d, int instance, int node, svip_ms now)
 		return MOVE_LINK_DOWN;
 	if (says.obstacle != NODE_FREE && says.obstacle != NODE_NO_QUORUM)
 		return MOVE_ADDRESS_LOST;
+	/* A node that has acquired the VIP since its last report has found its majority again. */
+	if (node != core->conf.self &&
+	    d->slot[instance].clients.peer[node].at < master_of(instance)->moves.since)
+		says.obstacle = NODE_FREE;
 	named = context_master(instance, now);
 	if (sentinels_were_reset(&master_of(instance)->moves, &named))
 		return MOVE_SENTINELS_RESET;
@@ -326,6 +330,19 @@ note_epoch(int instance, uint64_t epoch, svip_ms now)
 	w->master = named.majority && named.epoch == epoch ? named.id : 0;
 }
 
+/*
+ * Returns true if a peer reports the VIP, but its lease has ended, so its kernel blocks the VIP. The
+ * first heartbeat after a stall can say that, just before the release.
+ */
+static bool
+has_only_ended_lease(int instance, int node)
+{
+	const struct context *d = context_get();
+
+	return node != d->core.conf.self && d->core.inst[instance].peer[node].lease_left_ms == 0 &&
+	       d->set->on_quorum_loss != SET_LOSS_HOLD;
+}
+
 static void
 look(int instance, svip_ms now)
 {
@@ -346,6 +363,8 @@ look(int instance, svip_ms now)
 	if (holder != -1 && holder != last && holder != self && last != -1 &&
 	    in->peer[holder].hold_epoch <= w->epoch &&
 	    in->peer[holder].hold_epoch < d->slot[instance].epochs.current)
+		return;
+	if (holder != -1 && holder == last && w->lost && has_only_ended_lease(instance, holder))
 		return;
 	if (w->pending && (holder != last || now - w->since >= CONFIRM_MS))
 		publish(d, instance);
@@ -422,7 +441,7 @@ move_log_heard(int node, const struct heartbeat *hb)
 		if (i == -1)
 			continue;
 		look(i, now);
-		if (core_holder(core, i, now) == node)
+		if (core_holder(core, i, now) == node && !has_only_ended_lease(i, node))
 			master_of(i)->moves.lease_end =
 			    now + core->inst[i].peer[node].lease_left_ms;
 		from = i + 1;

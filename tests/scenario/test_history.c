@@ -528,6 +528,36 @@ SWEEP_BY(a_stall_of_the_holder_counts_from_the_end_of_its_lease, 0, 11, 1)
 	}
 }
 
+/* The holder may get the VIP back for a moment, which splits the outage between two moves. */
+static int
+sum_outages(int host)
+{
+	static const char key[] = "\"outage_ms\":";
+	int ms = 0;
+
+	for (const char *p = svipctl(host, "history"); (p = strstr(p, key)) != NULL; p++)
+		ms += atoi(p + strlen(key));
+	return ms;
+}
+
+/* The whole machine is paused, and runs again while the failover is under way or just before it. */
+SWEEP_BY(a_failover_after_a_pause_of_the_holder_counts_that_pause, 2400, 4400, 100)
+{
+	start();
+	isolate(A);
+	cut(A, CLIENTS);
+	pause_host(A, true);
+	run(at);
+	heal();
+	pause_host(A, false);
+	run(20000);
+	for (int h = A; h <= C; h++) {
+		SAYS(svipctl_history(h), "!no-quorum");
+		/* It counts from the last heartbeat before the pause, or from the lease's end. */
+		BETWEEN(sum_outages(h), longest_outage() - 1400, longest_outage() + 500);
+	}
+}
+
 STORY(a_stall_that_outlasts_a_failover_does_not_lengthen_its_outage)
 {
 	start();
