@@ -260,9 +260,24 @@ may_pause_replicas(
 	return h->opt.host_down || !pause_could_stall(f->survey, p);
 }
 
+/* Returns true if this leader, once it is cut off, may complete its failover all the same. */
+static bool
+is_unguarded(const struct handover *h, const struct survey *f, const struct survey_sentinel *s,
+    const struct replica *likely)
+{
+	/* It still reaches a replica on its own host. */
+	if (s->node != -1 && s->node == likely->node)
+		return true;
+	/* After a crash no write is at stake, and waiting would keep other Sentinels unasked. */
+	if (handover_is_dead(h))
+		return false;
+	/* No svipd on its host would cancel the failover. */
+	return s->node == -1 || f->node[s->node].silent || f->node[s->node].leaving;
+}
+
 static void
-describe_request(
-    struct handover *h, const struct survey_sentinel *s, const struct handover_plan *p, bool paused)
+describe_request(struct handover *h, const struct survey *f, const struct survey_sentinel *s,
+    const struct handover_plan *p, bool paused)
 {
 	int likely = plan_likely(&p->facts, &p->plan, !paused);
 
@@ -282,7 +297,7 @@ describe_request(
 		if (handover_is_dead(h) || (r->profile != NULL && r->profile->linked))
 			h->request.choices |= request_choice(r->run_id);
 	}
-	h->request.unguarded = s->node != -1 && s->node == p->facts.replica[likely].node;
+	h->request.unguarded = is_unguarded(h, f, s, &p->facts.replica[likely]);
 	h->request.chosen = p->facts.replica[p->plan.target].data.at;
 	if (!handover_is_dead(h) && h->target < h->request.chosen.offset)
 		h->request.chosen.offset = h->target;
@@ -309,6 +324,6 @@ handover_recheck(struct handover *h, const struct handover_facts *f,
 	}
 	*pause_replicas = may_pause_replicas(h, f, p);
 	h->request.closes_links = pause_could_stall(f->survey, p);
-	describe_request(h, s, p, *pause_replicas);
+	describe_request(h, f->survey, s, p, *pause_replicas);
 	return true;
 }

@@ -464,3 +464,35 @@ STORY(a_change_of_the_configuration_does_not_erase_the_usual_timeout)
 	run(8000);
 	BETWEEN(world->sentinel[asked].failover_timeout_ms, TIMEOUT_MS, TIMEOUT_MS);
 }
+
+/* ---- a leader that falls silent just after the promotion ---- */
+
+/* B is asked. It has only a Sentinel, or its svipd was stopped or killed, so nothing cancels. */
+SWEEP_BY(a_leader_without_a_svipd_gets_the_long_pause, 0, 2, 1)
+{
+	start(.hosts = 4, .no_sentinel = 1 << A, .no_svipd = at == 0 ? 1 << B : 0,
+	    .no_redis = at == 0 ? 1 << B : 0);
+	if (at > 0) {
+		tell_redis(B, "CONFIG SET replica-priority 0");
+		(at == 1 ? stop_svipd : kill_svipd)(B);
+		run(15000);
+	}
+	svipctl(A, "handover mymaster now");
+	expect(3000, "redis.[CD] becomes a master");
+	CHECK(leader() == B);
+	isolate(B);
+	run(8000);
+	heal();
+	run(40000);
+	CHECK(healthy() && lost_writes() == 0);
+}
+
+/* A dead master takes no writes, so nothing would be gained by waiting for that leader. */
+STORY(after_a_crash_a_lost_leader_without_a_svipd_is_soon_passed_over)
+{
+	start(.hosts = 4, .no_sentinel = 1 << A, .no_svipd = 1 << B, .no_redis = 1 << B);
+	crash_redis(A);
+	expect(3000, "sentinel.B event: +try-failover");
+	power_off(B);
+	expect(10000, "host.[CD] takes the VIP");
+}
