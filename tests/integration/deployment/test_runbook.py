@@ -144,6 +144,14 @@ def test_a_failover_is_pending_and_then_overdue(make_cluster, product):
     h2.reports("auto-failover is paused")
     h2.type("svipctl auto-failover resume", "resumed")
 
+    h1.sh("systemctl start $R-server")
+    for host in h1, h2, h3:
+        host.type("$R-cli ACL SETUSER sentinel +slaveof", "OK")
+        host.enters("CONFIG REWRITE", "", REDIS_PASSWORD)
+        for command in "ACL SETUSER svipd +@all", "SENTINEL FLUSHCONFIG":
+            host.enters_at_sentinel(command, "", SENTINEL_PASSWORD)
+    start_again(c, (h1, h2, h3))
+
 
 def copy_for_rescue(host):
     copy = re.search(r"the copy is in (\S+)", host.follows("Rescue writes from a former master"))[1]
@@ -297,7 +305,8 @@ def test_two_hosts_are_lost_and_come_back(make_cluster, product, how):
     for host in h2, h1, h3:
         host.type("systemctl start svipd")
     assert served(c, *keys) == "h2"
-    h2.type("$R-cli -e CONFIG SET min-replicas-to-write 1 && $R-cli -e CONFIG REWRITE", "^OK OK")
+    call(c, "h2", "CONFIG", "SET", "min-replicas-to-write", "1")
+    h2.type("$R-cli -e CONFIG REWRITE", "^OK")
     for name in c.nodes if how == "new machines" else ():
         with c.redis(name, SENTINEL_PORT) as s:
             s.call("SENTINEL", "RESET", "*")
