@@ -195,6 +195,7 @@ conf_load(const char *file, const struct conf_host *host, struct conf_report *re
 
 	/* Leave the messages alone, so that their memory pages stay unallocated. */
 	report->n = report->n_faults = report->n_left_out = 0;
+	report->denied = false;
 	if (l.set == NULL)
 		conf_fault(&l, (struct conf_at){ NULL, 0, 0 }, "out of memory");
 	else

@@ -39,6 +39,7 @@ struct conf_report {
 	int n;
 	struct conf_message message[CONF_MESSAGES_MAX];
 	int n_faults, n_left_out; /* n_faults includes those left out */
+	bool denied; /* this process lacks a permission, so the errors may not be the files' own */
 };
 
 static inline bool

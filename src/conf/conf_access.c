@@ -92,7 +92,10 @@ conf_access_fault(const struct conf_loader *l, const char *path, int mode)
 	const char *user = find_own_user(l), *closed;
 	struct stat st;
 
-	if (user == NULL || !is_denied(path, mode))
+	if (!is_denied(path, mode))
+		return NULL;
+	l->report->denied = true;
+	if (user == NULL)
 		return NULL;
 	if (stat(path, &st) == 0)
 		return text_of(

@@ -173,7 +173,7 @@ const char *conf_place(const struct conf_loader *, struct conf_at from, struct c
 /*
  * If this process runs as svipd's own user and lacks the permission `mode` (R_OK or F_OK) for the
  * path, returns an error that completes a sentence about the path and says what to type. Otherwise
- * returns NULL.
+ * returns NULL. Sets `denied` in the report if the permission is lacking, whoever the user is.
  */
 const char *conf_access_fault(const struct conf_loader *, const char *path, int mode);
 /* Returns true if advice may change the owner or mode of this file (util/own_file.h). */

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "config_check.h"
 #include "diagnosis/causes.h"
 #include "diagnosis/check.h"
 #include "diagnosis/readiness_report.h"
@@ -317,12 +318,14 @@ check(const struct ctl_request *r)
 		(void)ipc_client_try(
 		    &(struct ipc_request){ .kind = REQUEST_CHECK, .afresh = true }, NULL, NULL);
 		inquiry_begin(INQUIRY_DIFF, ~(1u << ipc_client_settings()->self), "all");
+		config_check_begin();
 	}
 	report = ipc_client_report(NULL);
 	if (report == NULL)
 		return no_main_process();
 	diff = inquiry_answer(INQUIRY_DIFF, "all");
-	return report_text(check_json(report, diff, inquiry_runs(INQUIRY_DIFF)));
+	return report_text(
+	    check_json(report, config_check_result(), diff, inquiry_runs(INQUIRY_DIFF)));
 }
 
 /*

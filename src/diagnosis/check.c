@@ -417,6 +417,37 @@ put_channel(struct table *t, const struct report *r, json_t *diff)
 	json_decref(diff);
 }
 
+static void
+put_config_file(struct table *t, const struct report *r, const struct check_file *file)
+{
+	const char *path = r->set->file;
+
+	switch (file->verdict) {
+	case CHECK_FILE_VALID:
+	case CHECK_FILE_PENDING:
+		break;
+	case CHECK_FILE_UNKNOWN:
+		put(t, "config-file", OK, NULL, "not checked: %s could not be read in time", path);
+		break;
+	case CHECK_FILE_DENIED:
+		put(t, "config-file", OK, NULL,
+		    "not checked: svipd's user may not read %s, or a file that it includes", path);
+		break;
+	case CHECK_FILE_INVALID:
+		put(t, "config-file", DEGRADED,
+		    text_of("correct or restore the file, until «svipd -t -f %s» finds no error",
+		        text_shell(path)),
+		    "svipd will not start again: %s", file->error);
+		break;
+	case CHECK_FILE_OTHER_HOST:
+		put(t, "config-file", DEGRADED,
+		    "unless this host is leaving the cluster or changing its address, correct that list",
+		    "`nodes` in %s has no address of this host, so after its next start svipd only waits for one",
+		    path);
+		break;
+	}
+}
+
 /* Adds a row for each cause that `status` and `health` report. */
 static void
 put_causes(struct table *t, const struct report *r)
@@ -577,19 +608,21 @@ list_sentinel_files(const struct report *r)
 }
 
 json_t *
-check_json(const struct report *report, json_t *diff, bool diff_runs)
+check_json(const struct report *report, const struct check_file *file, json_t *diff, bool diff_runs)
 {
 	const struct selftest *s = &report->snapshot->selftest;
 	struct table t = make_table(report);
 	json_t *answer;
 
 	put_channel(&t, report, diff);
+	put_config_file(&t, report, file);
 	put_causes(&t, report);
 	recommended_each(report, add_note, &t);
 	answer = json_pack("{s:b, s:I, s:s, s:o, s:o, s:o, s:i, s:b}", "running",
-	    s->running || diff_runs || report->snapshot->setup_runs, "age_ms",
-	    (json_int_t)(report->now - s->when), "verdict", words[t.worst], "checks", t.rows,
-	    "redis_files", list_redis_files(report, false), "redis6_files",
+	    s->running || diff_runs || report->snapshot->setup_runs ||
+	        file->verdict == CHECK_FILE_PENDING,
+	    "age_ms", (json_int_t)(report->now - s->when), "verdict", words[t.worst], "checks",
+	    t.rows, "redis_files", list_redis_files(report, false), "redis6_files",
 	    list_redis_files(report, true), "pid", (int)report->snapshot->pid, "handover_on_stop",
 	    report->set->handover_on_stop && report->set->n_nodes > 1);
 	json_object_set_new(answer, "sentinel_files", list_sentinel_files(report));

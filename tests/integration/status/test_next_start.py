@@ -2,12 +2,10 @@
 """The warnings of files from which a running Sentinel or svipd could not start again."""
 
 import json
-import signal
 import subprocess
 
 import pytest
 from cluster import SENTINEL_PORT, server
-from netns import eventually
 
 
 def warnings(c, host, name):
@@ -37,3 +35,25 @@ def test_check_warns_of_a_password_exactly_if_sentinel_cannot_read_it_back(clust
                 assert f"{cluster.hosts['h3'].dir}/sentinel.d/sentinel.conf, line " in found[0]["detail"]
                 assert "auth-pass" in found[0]["detail"] and "hunter" not in json.dumps(found)
                 assert warnings(cluster, "h2", "sentinel-file") == []
+
+
+@pytest.mark.ci
+@pytest.mark.root
+def test_check_reads_svipd_conf_as_the_next_start_would(cluster):
+    c, good, key = cluster, cluster.config(), cluster.dir / "key"
+    for text, words in (("", "is missing"), ('max-data-los = "10s"\n' + good, "svipd.conf:1: "),
+                        (c.config(key_file='"/nowhere"'), '"/nowhere" does not exist'),
+                        (c.config(nodes='{ "10.77.0.12", "10.77.0.13" }'), "no address of this host")):
+        path = c.write_config("h1", text)
+        row, = warnings(c, "h1", "config-file")
+        assert row["verdict"] == "degraded" and str(path) in row["detail"] and words in row["detail"], row
+    c.write_config("h1", good + "# reviewed\n")
+    assert warnings(c, "h1", "config-file") == []
+
+    # A svipd that is started as root can read what its own user cannot.
+    key.chmod(0)
+    assert warnings(c, "h1", "config-file") == []
+    path = c.write_config("h1", "nonsense = 1\n" + good)
+    assert len(warnings(c, "h1", "config-file")) == 1
+    path.chmod(0)
+    assert warnings(c, "h1", "config-file") == []
