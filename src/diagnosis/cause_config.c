@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Repeats the warnings of `svipd -t` while svipd runs. Must not change the health for a setting
- * that may be deliberate.
+ * Repeats the warnings of `svipd -t` and the error of a reload while svipd runs. Must not change the
+ * health for a setting that may be deliberate.
  */
 #include "cause_in.h"
 
@@ -17,6 +17,19 @@ cause_config_warning(struct cause *c)
 	    c->index == SET_WARNINGS_MAX - 1 && more > 0
 	        ? text_of(" (svipd -t shows %d more warning%s)", more, more > 1 ? "s" : "")
 	        : "");
+}
+
+bool
+cause_reload_failed(struct cause *c)
+{
+	const char *error = c->report->snapshot->reload_error;
+
+	if (error[0] == '\0')
+		return false;
+	cause_next(c, "correct that, or restore the file; then: «svipctl reload»");
+	return cause_say(c,
+	    "the last reload of %s failed, so svipd keeps its earlier settings, and its next start may fail or behave differently: %s",
+	    c->set->file, error);
 }
 
 bool

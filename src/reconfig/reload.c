@@ -101,9 +101,20 @@ reload_file(const char **why, bool *busy)
 	else
 		fine = (!any || links_there(new, false, why)) && config_load_file(new, why);
 	sdnotify_send("READY=1");
-	if (fine)
-		log_notice("reloaded: %d instance%s", n, n == 1 ? "" : "s");
-	else
+	if (!fine) {
 		settings_free(new);
-	return fine;
+		return false;
+	}
+	d->reload_error[0] = '\0';
+	log_notice("reloaded: %d instance%s", n, n == 1 ? "" : "s");
+	return true;
+}
+
+void
+reload_note_refusal(const char *why)
+{
+	struct context *d = context_get();
+
+	text_fit(d->reload_error, sizeof(d->reload_error),
+	    text_of("%.*s", (int)strcspn(why, "\n"), why));
 }

@@ -116,12 +116,22 @@ hand_over(const struct context *d, const struct ipc_request *r, struct snapshot 
 	    "a handover of this instance is in progress", snapshot);
 }
 
+static struct ipc_reply
+reload(struct snapshot *snapshot)
+{
+	const char *why;
+	bool busy = true, taken = file_responds(&why) && reload_file(&why, &busy);
+
+	if (!taken)
+		reload_note_refusal(why);
+	snapshot_nodes(snapshot);
+	return said((struct ipc_reply){ .ok = taken, .busy = busy }, why, snapshot);
+}
+
 struct ipc_reply
 ipc_requests_carry_out(const struct ipc_request *r, struct snapshot *snapshot)
 {
 	struct context *d = context_get();
-	const char *why;
-	bool taken, busy;
 	int s;
 
 	switch (r->kind) {
@@ -132,11 +142,7 @@ ipc_requests_carry_out(const struct ipc_request *r, struct snapshot *snapshot)
 		                    : (struct ipc_reply){ .ok = true,
 			                      .next = snapshot_instances(snapshot, r->first) };
 	case REQUEST_RELOAD:
-		if (!file_responds(&why))
-			return said((struct ipc_reply){ .busy = true }, why, snapshot);
-		taken = reload_file(&why, &busy);
-		snapshot_nodes(snapshot);
-		return said((struct ipc_reply){ .ok = taken, .busy = busy }, why, snapshot);
+		return reload(snapshot);
 	case REQUEST_FITS:
 		return fits(r, snapshot);
 	case REQUEST_KEYS:

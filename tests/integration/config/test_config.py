@@ -10,6 +10,7 @@ import time
 import netns
 import pytest
 from cluster import Instance, program
+from diagnoses import causes
 from netns import eventually
 from preload import no_asan, preload
 
@@ -93,6 +94,25 @@ def test_a_reload_of_a_broken_file_changes_nothing_and_names_the_line(cluster, w
     assert cluster.observer.moves(VIP) == ["h1"]
     checked = netns.run(cluster.hosts["h1"].ns, "sh", "-c", f'"{program("svipd")}" -t -f "{path}" 2>&1; echo "status $?"')
     assert "status 1" in checked and "svipd.conf:" in checked
+
+
+@pytest.mark.ci("reload")
+@pytest.mark.parametrize("how", ["HUP", "reload"])
+def test_health_warns_after_a_failed_reload_until_one_succeeds(cluster, how):
+    c = cluster
+    for text, words in ("", "is missing"), (c.config(ttl_min='"200"'), "needs a restart"):
+        path = c.write_config("h1", text)
+        if how == "HUP":
+            c.signal("h1", signal.SIGHUP)
+        else:
+            assert c.svipctl("h1", "reload").returncode == 1
+        cause = eventually(lambda: causes(c, "h1").get("reload-failed"), c.describe)
+        assert str(path) in cause["text"] and words in cause["text"]
+        c.write_config("h1")
+        health = c.svipctl("h1", "health")
+        assert health.returncode == 1 and "last reload" in health.stdout, health.stdout
+        reload(c, "h1", how)
+        eventually(lambda: "reload-failed" not in causes(c, "h1"), c.describe)
 
 
 def test_a_node_with_a_wrong_key_is_unknown_and_delays_but_does_not_prevent(make_cluster):
