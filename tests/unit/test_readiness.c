@@ -114,7 +114,7 @@ static void
 a_majority_of_sentinels_must_remain(void **state)
 {
 	EXPECT(f.sentinel[2].confirms = false, "sentinel-majority", "sentinel-majority");
-	EXPECT(f.sentinel[1].confirms = false, "sentinel-majority", "ready");
+	EXPECT(f.sentinel[1].confirms = false, "sentinel-majority", "sentinel-majority");
 	EXPECT(f.sentinel[2].failing = true, "failover-running", "failover-running");
 	EXPECT(f.sentinel[2].answered = false, "sentinel-unready", "sentinel-unready");
 	EXPECT(strcpy(f.sentinel[2].no_quorum, "NOQUORUM"), "sentinel-unready", "sentinel-unready");
