@@ -101,6 +101,32 @@ cause_failover_pending(struct cause *c)
 	              : "");
 }
 
+/*
+ * Reports a requested failover that svipd no longer waits for, but whose end nobody has seen. A
+ * leader that has stalled or was cut off completes it when it returns. So may one that has stopped,
+ * because it saves a promotion in its file.
+ */
+bool
+cause_leader_silent(struct cause *c)
+{
+	const struct request *f = &c->slot->tracker.request;
+	int k = request_leader(f, c->core);
+	svip_ms now = c->report->now;
+
+	if (k == -1 || k >= c->set->n_sentinels || !request_may_complete(f, &c->in->view[k], now) ||
+	    core_fresh(c->core, c->in, &c->in->view[k], now))
+		return false;
+	/* Without a holder no write is at stake, and a later master has settled the question. */
+	if (core_holder(c->core, c->index, now) == -1 ||
+	    report_master(c->report, c->index).epoch != f->epoch)
+		return false;
+	cause_next(c,
+	    "check that Sentinel's process, disk and network, and bring it back; «svipctl history» then shows whether the master has moved, and what was lost");
+	return cause_say(c,
+	    "%s: Sentinel %s was asked to fail over, no longer answers, and may still move the master: writes that are acknowledged meanwhile would then be lost",
+	    c->conf->name, text_host(&c->set->sentinel[k]));
+}
+
 bool
 cause_failover_timeout(struct cause *c)
 {

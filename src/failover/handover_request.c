@@ -221,6 +221,21 @@ fail_after_abort(struct handover *h, const char *why)
 	    "%s", why);
 }
 
+/*
+ * Fails the attempt whose leader has fallen silent. The handover goes on as after an abort, because
+ * writes must resume and a stop must try again. Only the message differs. Returns 0.
+ */
+static unsigned
+fail_without_leader(struct handover *h)
+{
+	h->request.said = NEWS_ABORTED;
+	return handover_fail(h,
+	    "check that Sentinel's process, disk and network; «svipctl status» warns until it answers again",
+	    "%s no longer answers, and may still move the master%s", h->request.name,
+	    handover_is_dead(h) ? ""
+	                        : ": writes that are acknowledged meanwhile would then be lost");
+}
+
 unsigned
 handover_moving(struct handover *h, const struct handover_facts *f)
 {
@@ -246,5 +261,9 @@ handover_moving(struct handover *h, const struct handover_facts *f)
 		return fail_after_abort(h, f->given_up);
 	if (h->request.said == NEWS_ABORTED)
 		return fail_after_abort(h, aborted);
+
+	/* 5. svipd no longer waits for a leader that does not answer. */
+	if (f->leader_silent)
+		return fail_without_leader(h);
 	return 0;
 }

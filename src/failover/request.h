@@ -157,6 +157,20 @@ request_pending(const struct request *f, svip_ms now)
 	return now < f->pending_until;
 }
 
+/*
+ * Returns true if svipd no longer waits for the failover, although its leader, whose last reply is
+ * given, has not shown that it has ended without a new master.
+ */
+static inline bool
+request_may_complete(const struct request *f, const struct view *leader, svip_ms now)
+{
+	if (request_pending(f, now) || f->superseded)
+		return false;
+	if (f->state == REQUEST_PROMOTED)
+		return leader->epoch > f->epoch || leader->asked <= f->seen;
+	return f->state == REQUEST_OPEN;
+}
+
 /* Returns true while no other Sentinel may be asked to fail over. */
 bool request_bars_another(const struct request *, svip_ms now);
 

@@ -24,5 +24,7 @@ TABLE(handover_moving, start_moving, handover_moving(&handover, &known))
 	    handover.step == HANDOVER_FAILED && has_said("it hangs"));
 	ROW(4, "the leader has aborted", handover.request.said = NEWS_ABORTED,
 	    handover.step == HANDOVER_FAILED && has_said("aborted"));
-	ROW(4, "there is no news", USUAL, handover.step == HANDOVER_MOVING);
+	ROW(5, "the leader is silent", known.leader_silent = true,
+	    handover.step == HANDOVER_FAILED && has_said("may still move the master"));
+	ROW(5, "there is no news", USUAL, handover.step == HANDOVER_MOVING);
 }

@@ -467,6 +467,54 @@ STORY(a_change_of_the_configuration_does_not_erase_the_usual_timeout)
 
 /* ---- a leader that falls silent just after the promotion ---- */
 
+#define PROMOTION "sentinel.? > redis.?: SLAVEOF NO ONE"
+#define MAY_MOVE "no longer answers*may still move the master*would then be lost"
+
+/* The leader's disk stalls in the even steps, and its process does in the odd ones. */
+SWEEP_BY(a_silent_leader_is_not_taken_for_one_that_has_aborted, 0, 1, 1)
+{
+	const char *answer;
+	int silent;
+
+	start();
+	svipctl(A, "handover mymaster now");
+	expect(3000, PROMOTION);
+	silent = leader();
+	if (at == 0)
+		stall_disk(silent, 12000);
+	else
+		freeze_sentinel(silent, true);
+	/* The warning does not lengthen the pause. */
+	BETWEEN(expect(8000, UNPAUSE), 5000, 6500);
+	run(2000);
+	answer = svipctl(A, "handover mymaster progress");
+	SAYS(answer, MAY_MOVE);
+	SAYS(answer, "!must be allowed");
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl_status(h), "is up; *" MAY_MOVE "*next: *disk");
+	freeze_sentinel(silent, false);
+	run(60000);
+	CHECK(healthy());
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl_status(h), "!may still move");
+}
+
+STORY(the_warning_ends_when_a_silent_leader_returns_without_its_failover)
+{
+	start();
+	refuse_promotions();
+	svipctl(A, "handover mymaster now");
+	expect(3000, "+selected-slave");
+	crash_sentinel(A);
+	run(60000);
+	SAYS(svipctl_status(B), MAY_MOVE);
+	start_sentinel(A);
+	run(3000);
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl_status(h), "!may still move");
+	CHECK(healthy() && master() == A);
+}
+
 /* B is asked. It has only a Sentinel, or its svipd was stopped or killed, so nothing cancels. */
 SWEEP_BY(a_leader_without_a_svipd_gets_the_long_pause, 0, 2, 1)
 {
