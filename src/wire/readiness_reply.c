@@ -113,6 +113,7 @@ readiness_reply_writes(const struct redisReply *r, struct readiness_writes *out)
 		{ "used_memory", &out->used_memory },
 		{ "maxmemory", &out->maxmemory },
 		{ "mem_not_counted_for_evict", &uncounted },
+		{ "mem_clients_normal", &out->client_buffers },
 		{ "evicted_keys", &out->evicted },
 		{ "unexpected_error_replies", &out->rejected },
 		{ "connected_clients", &out->clients },

@@ -34,7 +34,8 @@ enum readiness_refusal { REFUSAL_MISCONF, REFUSAL_OOM, REFUSAL_NOREPLICAS, REFUS
 struct readiness_writes {
 	uint64_t refused[REFUSALS];      /* errors since Redis started; Redis 6.2 and later */
 	uint64_t used_memory, maxmemory; /* used_memory: only what counts against maxmemory */
-	bool cannot_pause;               /* Redis is older than 6.2, and lacks CLIENT PAUSE WRITE */
+	uint64_t client_buffers; /* the part of used_memory that clients take, not replicas */
+	bool cannot_pause;       /* Redis is older than 6.2, and lacks CLIENT PAUSE WRITE */
 	bool noeviction, aof_error;
 	char policy[24];   /* maxmemory_policy */
 	uint64_t evicted;  /* evicted_keys */

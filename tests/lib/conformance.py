@@ -28,7 +28,7 @@ EXACT = """role master_host master_port master_link_status master_sync_in_progre
 IDS = "run_id master_replid master_replid2".split()
 OFFSETS = "master_repl_offset slave_repl_offset second_repl_offset".split()
 AMOUNTS = """master_link_down_since_seconds master_last_io_seconds_ago uptime_in_seconds aof_current_size used_memory mem_not_counted_for_evict
-    connected_clients maxclients""".split()
+    mem_clients_normal connected_clients maxclients""".split()
 
 SENTINEL_FIELDS = """ip port flags failover-state role-reported config-epoch num-slaves num-other-sentinels quorum failover-timeout
     down-after-milliseconds parallel-syncs master-link-status master-host slave-priority""".split()

@@ -175,9 +175,9 @@ fake_redis_info(int h, const struct words *asked, struct reply *out)
 	if (wants(asked, "memory"))
 		reply_raw(&text,
 		    "# Memory\r\nused_memory:%d\r\nmaxmemory:%d\r\n"
-		    "maxmemory_policy:%s\r\nmem_not_counted_for_evict:0\r\n",
+		    "maxmemory_policy:%s\r\nmem_not_counted_for_evict:0\r\nmem_clients_normal:%d\r\n",
 		    fake_redis_memory(r), r->out_of_memory ? EMPTY_BYTES - 1 : r->maxmemory,
-		    r->evicts ? "allkeys-lru" : "noeviction");
+		    r->evicts ? "allkeys-lru" : "noeviction", r->client_buffers);
 	if (wants(asked, "persistence"))
 		persistence(r, &text);
 	if (wants(asked, "stats"))

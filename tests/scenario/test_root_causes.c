@@ -239,6 +239,30 @@ SWEEP_BY(no_handover_is_advised_that_would_not_end_the_lack_of_memory, 0, 2, 1)
 	SAYS(svipctl_status(A), "!svipctl handover");
 }
 
+SWEEP_BY(the_clients_buffers_are_named_if_they_explain_the_lack_of_memory, 0, 3, 1)
+{
+	enum { MB = 1000000 };
+	static const char named[] = "(OOM)*next: the clients' buffers take*CLIENT LIST*delete keys",
+	                  usual[] = "(OOM)*next: delete keys";
+	static const struct {
+		int room, buffers; /* room: what the data leaves of maxmemory */
+		const char *says;
+	} cases[] = {
+		{ 40 * MB, 50 * MB, named }, /* a forgotten MONITOR */
+		{ MB, 50 * MB, named },
+		{ -5 * MB, 10 * MB, usual }, /* the data alone is too large */
+		{ MB / 10, MB / 2, usual },  /* any clients need so much */
+	};
+
+	start(.keys = 100000);
+	for (int h = A; h <= C; h++)
+		world->redis[h].maxmemory = fake_redis_memory(&world->redis[A]) + cases[at].room;
+	world->redis[A].client_buffers = cases[at].buffers;
+	run(15000);
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl_status(h), cases[at].says);
+}
+
 SWEEP_BY(no_advice_waits_for_a_redis_that_hangs, A, B, 1)
 {
 	start(.manual = true);

@@ -137,6 +137,9 @@ info_tells_of_refused_writes(void **state)
 	    &w);
 	assert_true(w.used_memory == 0 && !w.noeviction && !w.aof_error);
 	readiness_reply_writes(
+	    text(REDIS_REPLY_STRING, "mem_clients_slaves:7\r\nmem_clients_normal:300\r\n"), &w);
+	assert_int_equal(w.client_buffers, 300);
+	readiness_reply_writes(
 	    text(REDIS_REPLY_STRING, "aof_enabled:0\r\naof_last_write_status:err\r\n"), &w);
 	assert_false(w.aof_error);
 	readiness_reply_writes(NULL, &w);
