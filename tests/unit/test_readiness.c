@@ -303,6 +303,7 @@ refused_writes_are_found_by_state_or_by_errors(void **state)
 	SURVEY((f.writes.used_memory = 2, f.writes.noeviction = true), "ready", 0);
 	SURVEY(f.refusing[REFUSAL_OOM] = true, "writes-oom", BLOCKS_WRITES);
 	SURVEY(f.writes.aof_error = true, "writes-misconf", BLOCKS_WRITES);
+	assert_non_null(strstr(survey.aspect[READINESS_WRITES].advice, "A disk was full"));
 	SURVEY(f.refusing[REFUSAL_NOREPLICAS] = true, "writes-min-replicas", BLOCKS_WRITES);
 	SURVEY(f.refusing[REFUSAL_NOREPLICAS] = f.recovering = true, "ready", 0);
 	SURVEY((f.refusing[REFUSAL_NOREPLICAS] = true, f.min_replicas = 1, f.good_replicas = 2),
