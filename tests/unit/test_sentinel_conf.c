@@ -35,9 +35,10 @@ expect_of_file(enum server which, const char *part)
 		which == VALKEY_8 || which == VALKEY_9 };
 	const char *text = sentinel_conf_check(&server, &next);
 
-	if ((text == NULL) != (part == NULL) ||
-	    (text != NULL && (strstr(text, part) == NULL || strstr(text, path) == NULL ||
-	                         strstr(text, "secret") != NULL)))
+	if (text == NULL || part == NULL
+	        ? text != part
+	        : strstr(text, part) == NULL || strstr(text, path) == NULL ||
+	              strstr(text, "secret") != NULL)
 		fail_msg(
 		    "%s: expected \"%s\", but got: %s", versions[which], part ?: "", text ?: "");
 	free(path);
