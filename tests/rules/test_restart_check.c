@@ -175,6 +175,15 @@ restore_backup(svip_ms head_start_ms)
 	state->started = estimate_start(&answer->data) - head_start_ms;
 }
 
+static void
+lose_sentinels_with_redis(void)
+{
+	wait_for(COMPARE_MS + 1);
+	state->loaded = NOW - COMPARE_MS - 1;
+	context_get()->core.inst[0].view[0].asked = state->loaded - 1;
+	survey.sentinel[0].listed = false;
+}
+
 TABLE(compare_with_replicas, start_comparing, (compare_with_replicas(0), state->step))
 {
 	ROW(1, "the replica has data", answer->data.keys = 9,
@@ -211,8 +220,18 @@ TABLE(compare_with_replicas, start_comparing, (compare_with_replicas(0), state->
 	ROW(5, "another master is named", (survey.asking = true, name_other_master()),
 	    result == RESTART_TRUSTED);
 	ROW(5, "all queries are answered", USUAL, result == RESTART_TRUSTED);
-	ROW(6, "the replica has no more data", USUAL, result == RESTART_TRUSTED && !effects.logged);
-	ROW(6, "it has more, but has priority 0",
+	ROW(6, "the last answers are from before the restart", lose_sentinels_with_redis(),
+	    result == RESTART_COMPARING);
+	ROW(6, "the master is intact", (lose_sentinels_with_redis(), state->intact = true),
+	    result == RESTART_TRUSTED);
+	ROW(6, "the replicas have been listed since",
+	    (lose_sentinels_with_redis(), survey.sentinel[0].listed = true),
+	    result == RESTART_TRUSTED);
+	ROW(6, "the Sentinel answers, but lists no replicas",
+	    (lose_sentinels_with_redis(), context_get()->core.inst[0].view[0].asked = NOW),
+	    result == RESTART_TRUSTED);
+	ROW(7, "the replica has no more data", USUAL, result == RESTART_TRUSTED && !effects.logged);
+	ROW(7, "it has more, but has priority 0",
 	    (answer->data.keys = 9, survey.sentinel[0].replica[0].priority = 0),
 	    result == RESTART_TRUSTED && effects.logged);
 }

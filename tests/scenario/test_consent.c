@@ -185,3 +185,90 @@ SWEEP_BY(status_says_how_to_save_the_data_and_how_to_stop_waiting, 0, 1, 1)
 	CHECK(holder() == A);
 	SAYS(svipctl_status(A), "!saves the replicas' data");
 }
+
+static void
+forget_offsets(void)
+{
+	for (int h = A; h <= C; h++)
+		world->redis[h].forgets_offset = true;
+}
+
+/* Redis 6.2 has all its data, but cannot prove that. It is back before svipd has missed it. */
+STORY(a_master_that_waits_for_the_sentinels_does_not_keep_the_vip)
+{
+	start(.before = forget_offsets);
+	crash_sentinel(A);
+	stop_most_sentinels();
+	restart_redis(A, 0);
+	run(25000);
+	CHECK(holder() == NOBODY);
+	start_sentinel(A);
+	start_stopped_sentinels();
+	run(40000);
+	BETWEEN(lost_writes(), 0, 5);
+	CHECK(healthy());
+}
+
+/* The pause of writes ends after 10 s, and a failover would then discard what that client wrote. */
+STORY(a_master_that_was_written_to_during_the_wait_stays)
+{
+	start(.before = forget_offsets);
+	crash_sentinel(A);
+	stop_most_sentinels();
+	stop_redis(A);
+	expect(1000, "redis.A exits");
+	run(200);
+	start_redis(A, SNAPSHOT, 0);
+	write_directly(A);
+	run(25000);
+	start_sentinel(A);
+	start_stopped_sentinels();
+	run(40000);
+	never(FAILOVER);
+	CHECK(healthy() && holder() == A && lost_writes() == 0);
+}
+
+/* Their last answers still count as a majority. They hang in the odd steps, and return in TILT. */
+SWEEP_BY(sentinels_that_fail_together_with_redis_can_still_save_the_data, 0, 7, 1)
+{
+	static const int earlier_ms[] = { 0, 300, 1000, 6000 };
+
+	start();
+	run(6000);
+	for (int h = A; h <= C; h++)
+		at % 2 == 0 ? crash_sentinel(h) : freeze_sentinel(h, true);
+	run(earlier_ms[at / 2]);
+	crash_redis(A);
+	run(200);
+	start_redis(A, SNAPSHOT, 0);
+	run(8000);
+	for (int h = A; h <= C; h++)
+		at % 2 == 0 ? start_sentinel(h) : freeze_sentinel(h, false);
+	run(90000);
+	BETWEEN(lost_writes(), 0, 1);
+	CHECK(healthy() && holder() != A);
+}
+
+/* Nothing would give this master the VIP, but its replicas would copy it all the same. */
+SWEEP_BY(the_replicas_are_kept_away_without_consent_too, 0, 2, 1)
+{
+	static const char *const conf[] = { "", "on-quorum-loss = release",
+		"on-quorum-loss = hold" };
+
+	start(.conf = conf[at]);
+	for (int h = A; h <= C; h++)
+		crash_sentinel(h);
+	if (at == 0)
+		kill_svipd(B);
+	run(6000);
+	mark();
+	crash_redis(A);
+	run(200);
+	start_redis(A, SNAPSHOT, 0);
+	run(15000);
+	SAYS(svipctl_status(A), "saves the replicas' data");
+	SAYS(svipctl_status(A), "!auto-failover pause");
+	if (at == 0)
+		start_svipd(B);
+	check_data_is_saved_after(10000);
+}
