@@ -272,3 +272,25 @@ SWEEP_BY(the_replicas_are_kept_away_without_consent_too, 0, 2, 1)
 		start_svipd(B);
 	check_data_is_saved_after(10000);
 }
+
+/* Its snapshot may lack the writes since svipd's last sample, and only a comparison shows that. */
+SWEEP(a_master_that_seems_intact_stays_unchecked_while_it_is_cut_off, 0, 400)
+{
+	start();
+	crash_sentinel(A);
+	stop_most_sentinels();
+	run(at);
+	tell_redis(A, "SAVE");
+	run(100);
+	isolate(A);
+	crash_redis(A);
+	run(100);
+	start_redis(A, SNAPSHOT, 0);
+	run(4000);
+	start_sentinel(A);
+	start_stopped_sentinels();
+	heal();
+	run(40000);
+	BETWEEN(lost_writes(), 0, 1);
+	CHECK(healthy());
+}
