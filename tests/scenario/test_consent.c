@@ -294,3 +294,24 @@ SWEEP(a_master_that_seems_intact_stays_unchecked_while_it_is_cut_off, 0, 400)
 	BETWEEN(lost_writes(), 0, 1);
 	CHECK(healthy());
 }
+
+/* TILT delays the failover for 30 s, and the pause of writes ends long before that. */
+STORY(a_master_that_is_written_to_while_returned_sentinels_tilt_stays)
+{
+	start(.before = forget_offsets);
+	crash_sentinel(A);
+	freeze_sentinel(B, true);
+	freeze_sentinel(C, true);
+	run(6000);
+	mark();
+	stop_redis(A);
+	expect(11000, "redis.A exits");
+	run(200);
+	start_redis(A, SNAPSHOT, 0);
+	write_directly(A);
+	run(5000);
+	freeze_sentinel(B, false);
+	freeze_sentinel(C, false);
+	run(90000);
+	CHECK(healthy() && holder() == A && lost_writes() == 0);
+}
