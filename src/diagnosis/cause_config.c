@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Repeats the warnings of `svipd -t` and the error of a reload while svipd runs. Must not change the
- * health for a setting that may be deliberate.
+ * Repeats the warnings of `svipd -t` while svipd runs, and reports a failed reload. Must not change
+ * the health for a setting that may be deliberate.
  */
 #include "cause_in.h"
 
@@ -19,17 +19,17 @@ cause_config_warning(struct cause *c)
 	        : "");
 }
 
+/* The error is left out, because it may quote a password, and /health shows causes to anybody. */
 bool
 cause_reload_failed(struct cause *c)
 {
-	const char *error = c->report->snapshot->reload_error;
-
-	if (error[0] == '\0')
+	if (!c->report->snapshot->reload_failed)
 		return false;
-	cause_next(c, "correct that, or restore the file; then: «svipctl reload»");
+	cause_next(c,
+	    "«svipctl reload» shows the error. If the change needs a restart, restart svipd; otherwise correct the file, and reload again");
 	return cause_say(c,
-	    "the last reload of %s failed, so svipd keeps its earlier settings, and its next start may fail or behave differently: %s",
-	    c->set->file, error);
+	    "the last reload of %s failed, so svipd keeps its earlier settings, and its next start may fail or behave differently",
+	    c->set->file);
 }
 
 bool

@@ -262,7 +262,7 @@ struct snapshot {
 	uint32_t file_missing;
 	/* The disk error that holds up a configuration change; "" if there is none. */
 	char disk_error[SVIP_TEXT_MAX * 2];
-	char reload_error[SVIP_TEXT_MAX * 4]; /* as in struct context */
+	bool reload_failed; /* as in struct context */
 	struct selftest selftest;
 	bool setup_runs; /* `setup` is being read */
 	struct realtime steady;

@@ -105,16 +105,7 @@ reload_file(const char **why, bool *busy)
 		settings_free(new);
 		return false;
 	}
-	d->reload_error[0] = '\0';
+	d->reload_failed = false;
 	log_notice("reloaded: %d instance%s", n, n == 1 ? "" : "s");
 	return true;
-}
-
-void
-reload_note_refusal(const char *why)
-{
-	struct context *d = context_get();
-
-	text_fit(d->reload_error, sizeof(d->reload_error),
-	    text_of("%.*s", (int)strcspn(why, "\n"), why));
 }

@@ -11,9 +11,6 @@
  */
 bool reload_file(const char **why, bool *busy);
 
-/* Keeps the first line of `why` for `svipctl health`, until reload_file() succeeds. */
-void reload_note_refusal(const char *why);
-
 /*
  * Checks whether this process would accept the file if all nodes loaded it. Returns false and sets
  * *why if not. `decided` means that all nodes have agreed to the file, so it may name an interface

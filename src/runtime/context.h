@@ -43,8 +43,7 @@ struct context {
 	unsigned settings_made; /* changes whenever the active settings or instances do */
 	/* A changed file that waits until all nodes have it (reconfig/pending.h), or NULL. */
 	struct settings *file;
-	char
-	    reload_error[SVIP_TEXT_MAX * 4]; /* why the last reload was refused; "" if it was not */
+	bool reload_failed; /* the last reload was refused */
 	struct daemon_options options;
 	struct core core;
 	struct slot slot[SVIP_INSTANCES_MAX]; /* indexed like core.inst */

@@ -123,7 +123,7 @@ reload(struct snapshot *snapshot)
 	bool busy = true, taken = file_responds(&why) && reload_file(&why, &busy);
 
 	if (!taken)
-		reload_note_refusal(why);
+		context_get()->reload_failed = true;
 	snapshot_nodes(snapshot);
 	return said((struct ipc_reply){ .ok = taken, .busy = busy }, why, snapshot);
 }

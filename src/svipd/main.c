@@ -186,7 +186,7 @@ on_reload(struct ev_loop *loop, ev_timer *w, int revents)
 	looks = 0;
 	if (readable && reload_file(&why, &busy))
 		return;
-	reload_note_refusal(why);
+	context_get()->reload_failed = true;
 	log_error("reload refused, nothing has changed");
 	for (size_t len; (len = strcspn(why, "\n")) > 0; why += len + strspn(why + len, "\n"))
 		log_error("%.*s", (int)len, why);

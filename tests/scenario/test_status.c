@@ -446,3 +446,14 @@ SWEEP_BY(status_announces_a_failover_by_svipd_only_if_one_follows, 0, 2, 1)
 	run(10000);
 	CHECK(count(FAILOVER) == !at);
 }
+
+/* Anybody may read the first cause at /health, and an error may quote a misplaced password. */
+STORY(a_failed_reload_is_reported_without_the_text_of_the_file)
+{
+	start();
+	reconfigure(B, false, "redis-password-file = \"S3cret\"");
+	run(3000);
+	SAYS(svipctl_health(B), "the last reload of * failed");
+	SAYS(svipctl(B, "status"), "!S3cret");
+	SAYS(svipctl_status(B), "If the change needs a restart, restart svipd");
+}

@@ -100,7 +100,8 @@ make_cluster(void)
 	board.fenced = true;
 	board.file_what = NULL;
 	board.file_restart = false;
-	board.disk_error[0] = board.reload_error[0] = '\0';
+	board.disk_error[0] = '\0';
+	board.reload_failed = false;
 	board.away = false;
 	memset(&board.heartbeats, 0, sizeof(board.heartbeats));
 	memset(board.sentinel_login, 0, sizeof(board.sentinel_login));

@@ -107,7 +107,9 @@ def test_health_warns_after_a_failed_reload_until_one_succeeds(cluster, how):
         else:
             assert c.svipctl("h1", "reload").returncode == 1
         cause = eventually(lambda: causes(c, "h1").get("reload-failed"), c.describe)
-        assert str(path) in cause["text"] and words in cause["text"]
+        assert str(path) in cause["text"]
+        again = c.svipctl("h1", "reload")
+        assert words in again.stdout + again.stderr
         c.write_config("h1")
         health = c.svipctl("h1", "health")
         assert health.returncode == 1 and "last reload" in health.stdout, health.stdout
