@@ -18,7 +18,7 @@ has_new_file(const struct aof_damage *d, const struct replication_info *info)
 		return true;
 	/*
 	 * Valkey counts no rewrite if the snapshot of a full resynchronisation becomes its base
-	 * file, and CONFIG RESETSTAT can hide one. Only a new base file changes the sizes like this.
+	 * file, and CONFIG RESETSTAT can hide one. Only a new base file changes the sizes so.
 	 */
 	return !d->rewriting && (info->aof_base_size != d->base_size || info->aof_size < d->size);
 }
@@ -34,7 +34,7 @@ aof_damage_observe(struct aof_damage *d, const struct replication_info *info, sv
 		d->suspected = false;
 	d->run_id = replication_run_id(info);
 	if (!info->aof) {
-		/* A replica without a link may have stopped the file only for a resynchronisation. */
+		/* A replica without a link may have stopped the file only to resynchronise. */
 		d->turned_off |= info->master || info->linked;
 		return;
 	}

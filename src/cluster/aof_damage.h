@@ -2,7 +2,7 @@
 /*
  * Whether a write error may have left a hole in the local Redis' append-only file. Pure.
  *
- * Since 7.0, Redis opens the file that follows a rewrite without O_APPEND (openNewIncrAofForAppend()
+ * Since 7.0, Redis opens the file after a rewrite without O_APPEND (openNewIncrAofForAppend()
  * in aof.c). After a short write it truncates the file, but keeps the offset, so the next write
  * leaves zero bytes, which a start rejects. INFO shows nothing of that once the error has ended.
  */

@@ -108,7 +108,7 @@ blame_proxy(struct cause *c, const struct clients_verdict *v, uint16_t port)
 	    text_addr(&c->set->node[v->node]), target(c, v->address), port);
 }
 
-/* Puts the failing node's own network before the advice in c->next, if another node gets through. */
+/* Puts the failing node's own network before the advice in c->next, if another node connects. */
 static void
 suspect_own_network(struct cause *c, const struct clients_verdict *v)
 {

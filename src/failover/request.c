@@ -217,9 +217,9 @@ read_leader(struct request *f, const struct request_facts *facts, svip_ms now)
 /*
  * Returns when the old master may accept writes again if no node sees the leading Sentinel any
  * more. A leader that is cut off cannot promote a replica on another host, and the svipd on the
- * leader's host cancels the failover. But the leader can promote a replica on its own host, and that
- * host may have no svipd. Its epoch then wins when the partition ends, and all writes that the old
- * master has acknowledged meanwhile are lost.
+ * leader's host cancels the failover. But the leader can promote a replica on its own host, and
+ * that host may have no svipd. Its epoch then wins when the partition ends, and all writes that the
+ * old master has acknowledged meanwhile are lost.
  */
 static svip_ms
 pending_end(const struct request *f, const struct request_facts *facts)

@@ -331,8 +331,8 @@ note_epoch(int instance, uint64_t epoch, svip_ms now)
 }
 
 /*
- * Returns true if a peer reports the VIP, but its lease has ended, so its kernel blocks the VIP. The
- * first heartbeat after a stall can say that, just before the release.
+ * Returns true if a peer reports the VIP, but its lease has ended, so its kernel blocks the VIP.
+ * The first heartbeat after a stall can say that, just before the release.
  */
 static bool
 has_only_ended_lease(int instance, int node)

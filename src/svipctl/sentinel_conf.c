@@ -240,7 +240,7 @@ judge_values(struct scan *s, const struct line *l)
 		return REPEATED;
 	if (!setting->has_text)
 		return FINE;
-	/* Nobody types quotes inside a word, so they belong to the value that Sentinel has saved. */
+	/* Nobody types quotes inside a word, so they belong to the value that was saved. */
 	if (l->quoting != REDIS_QUOTING_PLAIN)
 		return MISREAD;
 	for (int i = 2; i < l->n; i++) {
