@@ -37,30 +37,35 @@ rule_of(const struct report *r, enum setup_key key)
 	int majority = core_majority(r->core);
 	const struct rule rules[SETUP_KEYS] = {
 		[SETUP_APPENDONLY] = { 1, 1, true, "a master that restarts lacks its latest writes",
-		    NULL },
+		    .condition = NULL },
 		[SETUP_MIN_REPLICAS] = { r->set->n_nodes >= 3, INT_MAX, false,
 		    "a master that is cut off from its replicas keeps accepting writes",
-		    "only while a replica is connected, because writes fail without one" },
+		    .condition =
+		        "only while a replica is connected, because writes fail without one" },
 		[SETUP_DISKLESS] = { 1, 1, true,
 		    "the replicas may at once copy a master that has restarted with old data",
-		    NULL },
+		    .condition = NULL },
 		[SETUP_DISKLESS_DELAY] = { DISKLESS_DELAY_S, INT_MAX, false,
-		    "svipd has less time to keep the replicas from copying old data", NULL },
+		    "svipd has less time to keep the replicas from copying old data",
+		    .condition = NULL },
 		[SETUP_IGNORE_DISK_ERRORS] = { 1, 1, true,
 		    "a replica that cannot save aborts, and restarts with old data that Sentinel may promote",
-		    "if you accept that such a replica keeps running while its disk falls behind" },
+		    .condition =
+		        "if you accept that such a replica keeps running while its disk falls behind" },
 		[SETUP_CRASH_MEMCHECK] = { 0, 0, true,
 		    "a master that crashes tests its memory before it exits, and clients wait several seconds for each GB",
-		    "if you accept that a crash report no longer tells whether the RAM is faulty" },
+		    .condition =
+		        "if you accept that a crash report no longer tells whether the RAM is faulty" },
 		[SETUP_QUORUM] = { majority, majority, false,
-		    "the quorum is not the smallest majority of the Sentinels", NULL },
+		    "the quorum is not the smallest majority of the Sentinels", .condition = NULL },
 		[SETUP_DOWN_AFTER] = { (int)max_ms(tolerated_ms, DOWN_AFTER_MS), INT_MAX, false,
 		    r->set->auto_failover
 		        ? "svipd leaves some failovers to Sentinel, which can take longer"
 		        : "a short stall can cause a failover",
-		    NULL, (int)tolerated_ms },
+		    .tolerated = (int)tolerated_ms },
 		[SETUP_FAILOVER_TIMEOUT] = { FAILOVER_TIMEOUT_MS, FAILOVER_TIMEOUT_MS, false,
-		    "Sentinel waits twice that long before it repeats a failed failover", NULL },
+		    "Sentinel waits twice that long before it repeats a failed failover",
+		    .condition = NULL },
 	};
 
 	return rules[key];
