@@ -41,6 +41,8 @@ link_server()
 		    die "$1/bin/$program does not run: install Redis or Valkey there, as with \"make install PREFIX=$1\""
 		ln -s "$(realpath "$1/bin")/$program" "$links/"
 	done
+	# That of Redis 6.2 has no option --version.
+	ln -s "$(realpath "$1/bin")/$family-check-aof" "$links/"
 }
 
 fetch_servers()
