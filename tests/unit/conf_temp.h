@@ -153,4 +153,14 @@ temp_remove(void **state)
 	return system(command);
 }
 
+/* In the text, "/DIR" stands for the test's directory. */
+static inline void
+temp_write_text(const char *name, const char *text)
+{
+	char *expanded = temp_text(text);
+
+	temp_write(name, expanded, strlen(expanded), 0644);
+	free(expanded);
+}
+
 #endif

@@ -7,16 +7,6 @@
 
 #define USER "user app on >secret ~* +@all\n"
 
-/* In the text, "/DIR" stands for the test's directory. */
-static void
-write_file(const char *name, const char *text)
-{
-	char *expanded = temp_text(text);
-
-	temp_write(name, expanded, strlen(expanded), 0644);
-	free(expanded);
-}
-
 static void
 make_directory(const char *name)
 {
@@ -68,20 +58,20 @@ expect_of_servers(
 static void
 expect_verdict(const char *redis_conf, int expected, const char *part)
 {
-	write_file("redis.conf", redis_conf);
+	temp_write_text("redis.conf", redis_conf);
 	expect_of_servers("/DIR/redis.conf", NULL, false, expected, part);
 }
 
 static void
 an_included_role_is_named_whatever_the_version(void **state)
 {
-	write_file("role.conf", USER "SlaveOf 10.0.0.11 6379\n");
+	temp_write_text("role.conf", USER "SlaveOf 10.0.0.11 6379\n");
 	expect_verdict("include /DIR/role.conf\n", REDIS_CONF_ROLE, "line 2 sets replicaof");
 	expect_verdict("include /DIR/role.conf\n", REDIS_CONF_ROLE, "line 1 defines a user");
 	expect_of_servers("/DIR/redis.conf", NULL, true, REDIS_CONF_ROLE, "line 2");
-	write_file("role.conf", USER);
+	temp_write_text("role.conf", USER);
 	expect_of_servers("/DIR/redis.conf", NULL, true, FINE, "");
-	write_file("role.conf", "replicaof NO ONE\n");
+	temp_write_text("role.conf", "replicaof NO ONE\n");
 	expect_verdict("include /DIR/role.conf\nreplicaof a 1\n", FINE, "");
 	expect_verdict("replicaof a 1\ninclude /DIR/role.conf\n", REDIS_CONF_ROLE, "line 1");
 }
@@ -93,29 +83,29 @@ no_server_may_read_the_file_that_another_rewrites(void **state)
 
 	make_directory("a");
 	make_directory("b");
-	write_file("a/common.conf", "maxmemory 1gb\n");
-	write_file("a/redis.conf", "include /DIR/a/common.conf\n");
-	write_file("b/redis.conf", "include /DIR/a/common.conf\n");
+	temp_write_text("a/common.conf", "maxmemory 1gb\n");
+	temp_write_text("a/redis.conf", "include /DIR/a/common.conf\n");
+	temp_write_text("b/redis.conf", "include /DIR/a/common.conf\n");
 	expect_of_servers(a, b, false, FINE, "");
 	expect_of_servers(a, a, false, REDIS_CONF_SHARED, "main file of several");
-	write_file("b/redis.conf", "include /DIR/a/*.conf\n");
+	temp_write_text("b/redis.conf", "include /DIR/a/*.conf\n");
 	expect_of_servers(
 	    b, a, true, REDIS_CONF_SHARED, "b/redis.conf includes /DIR/a/redis.conf,");
 	assert_int_equal(symlink("redis.conf", temp_path("a/link.conf")), 0);
-	write_file("b/redis.conf", "include ../a/link.conf\n");
+	temp_write_text("b/redis.conf", "include ../a/link.conf\n");
 	expect_of_servers(a, b, false, REDIS_CONF_SHARED, "link.conf, the main file");
 	expect_of_servers(a, NULL, false, FINE, "");
-	write_file("a/cache.conf", "include /DIR/a/redis.conf\n");
+	temp_write_text("a/cache.conf", "include /DIR/a/redis.conf\n");
 	expect_of_servers(a, NULL, false, REDIS_CONF_SHARED, "cache.conf includes");
 }
 
 static void
 an_included_user_or_module_is_named_with_its_file_and_line(void **state)
 {
-	write_file("users.conf", "# users\n\n" USER);
+	temp_write_text("users.conf", "# users\n\n" USER);
 	expect_verdict("port 6379\ninclude /DIR/users.conf\n", REDIS_CONF_DUPLICATES,
 	    "/DIR/redis.conf includes /DIR/users.conf, whose line 3 defines a user. A failover");
-	write_file("modules.conf", "loadmodule /usr/lib/search.so\n");
+	temp_write_text("modules.conf", "loadmodule /usr/lib/search.so\n");
 	expect_verdict("include /DIR/modules.conf\ninclude /DIR/users.conf", REDIS_CONF_DUPLICATES,
 	    "/DIR/modules.conf, whose line 1 loads a module (the first of 2 such lines)");
 }
@@ -123,11 +113,11 @@ an_included_user_or_module_is_named_with_its_file_and_line(void **state)
 static void
 such_lines_are_fine_in_the_main_file_and_in_comments(void **state)
 {
-	write_file("other.conf",
+	temp_write_text("other.conf",
 	    "#" USER
 	    "  # loadmodule a.so\nmasteruser app\naclfile /etc/users.acl\nusers 1\nuser\n");
 	expect_verdict(USER "include /DIR/other.conf\n" USER "loadmodule a.so\n", FINE, "");
-	write_file("users.conf", USER);
+	temp_write_text("users.conf", USER);
 	expect_verdict("# include /DIR/users.conf\n\t#include /DIR/users.conf\n", FINE, "");
 }
 
@@ -141,7 +131,7 @@ case_blanks_and_quotes_are_read_as_redis_reads_them(void **state)
 		"'user' \"app\" on\n", "LoadModule \"/a b.so\"\n" };
 
 	for (size_t i = 0; i < sizeof(includes) / sizeof(includes[0]); i++) {
-		write_file("it's a.conf", lines[i]);
+		temp_write_text("it's a.conf", lines[i]);
 		expect_verdict(includes[i], REDIS_CONF_DUPLICATES, "it's a.conf, whose line 1");
 	}
 	expect_verdict("include \"/DIR/cut\\", REDIS_CONF_INCOMPLETE, "No such file");
@@ -151,10 +141,10 @@ static void
 nested_includes_and_wildcards_are_followed(void **state)
 {
 	make_directory("conf.d");
-	write_file("conf.d/a.conf", "maxmemory 1gb\n");
-	write_file("conf.d/b.conf.old", USER);
+	temp_write_text("conf.d/a.conf", "maxmemory 1gb\n");
+	temp_write_text("conf.d/b.conf.old", USER);
 	expect_verdict("include /DIR/conf.d/*.conf\ninclude /DIR/none.d/*.conf\n", FINE, "");
-	write_file("conf.d/b.conf", "include /DIR/conf.d/[b].conf.ol?\n");
+	temp_write_text("conf.d/b.conf", "include /DIR/conf.d/[b].conf.ol?\n");
 	expect_verdict("include /DIR/conf.d/*.conf\n", REDIS_CONF_DUPLICATES, "conf.d/b.conf.old,");
 }
 
@@ -163,9 +153,9 @@ a_relative_path_starts_at_the_last_dir_line(void **state)
 {
 	make_directory("data[1]");
 	make_directory("data[1]/sub");
-	write_file("data[1]/sub/local.conf", USER);
-	write_file("local.conf", "");
-	write_file("dir.conf", "dir /DIR/data[1]\n");
+	temp_write_text("data[1]/sub/local.conf", USER);
+	temp_write_text("local.conf", "");
+	temp_write_text("dir.conf", "dir /DIR/data[1]\n");
 	expect_verdict("include /DIR/dir.conf\ndir sub\ninclude local.conf\n",
 	    REDIS_CONF_DUPLICATES, "/DIR/data[1]/sub/local.conf");
 	expect_verdict(
@@ -177,7 +167,7 @@ a_relative_path_starts_at_the_last_dir_line(void **state)
 static void
 without_a_dir_line_the_usual_directories_are_tried(void **state)
 {
-	write_file("users.conf", USER);
+	temp_write_text("users.conf", USER);
 	expect_verdict("dir ./\ninclude users.conf\n", REDIS_CONF_DUPLICATES, "users.conf, whose");
 	expect_verdict("include ./DIR/users.conf\n", REDIS_CONF_DUPLICATES, "users.conf, whose");
 	expect_verdict("include elsewhere.conf\n", REDIS_CONF_INCOMPLETE, "elsewhere.conf");
@@ -195,7 +185,7 @@ what_cannot_be_read_is_not_called_fine(void **state)
 	assert_int_equal(symlink("circle", temp_path("circle")), 0);
 	expect_verdict("include /DIR/circle/*.conf\n", REDIS_CONF_INCOMPLETE, "cannot be listed");
 	expect_verdict("include \"/DIR/\\x1b\"\n", REDIS_CONF_INCOMPLETE, "/DIR/?: No such file");
-	write_file("users.conf", USER);
+	temp_write_text("users.conf", USER);
 	expect_verdict(
 	    "include /DIR/gone.conf\ninclude /DIR/users.conf\n", REDIS_CONF_DUPLICATES, "");
 }
@@ -203,7 +193,7 @@ what_cannot_be_read_is_not_called_fine(void **state)
 static void
 a_loop_of_includes_ends(void **state)
 {
-	write_file("loop.conf", "include /DIR/loop.conf\ninclude /DIR/loop.con?\n");
+	temp_write_text("loop.conf", "include /DIR/loop.conf\ninclude /DIR/loop.con?\n");
 	expect_verdict("include /DIR/loop.conf\n", REDIS_CONF_INCOMPLETE, "form a loop");
 }
 
@@ -214,7 +204,7 @@ judge_two_modules(const char *redis_conf, bool before_7)
 	char *path = temp_text(redis_conf != NULL ? "/DIR/redis.conf" : "/DIR/missing.conf");
 	struct findings all = { .verdict = FINE };
 
-	write_file("redis.conf", redis_conf ?: "");
+	temp_write_text("redis.conf", redis_conf ?: "");
 	redis_conf_check(
 	    &(struct redis_conf_server){ path, before_7, 2 }, 1, collect_finding, &all);
 	assert_int_equal(
@@ -237,7 +227,7 @@ modules_that_no_file_loads_are_reported_only_if_the_main_file_was_read(void **st
 	assert_int_equal(judge_two_modules(NULL, true), REDIS_CONF_UNREADABLE);
 	assert_int_equal(
 	    judge_two_modules("include /DIR/missing.conf\n", false), REDIS_CONF_MODULES);
-	write_file("modules.conf", "loadmodule a.so\nloadmodule b.so\n");
+	temp_write_text("modules.conf", "loadmodule a.so\nloadmodule b.so\n");
 	assert_int_equal(
 	    judge_two_modules("include /DIR/modules.conf\n", false), REDIS_CONF_DUPLICATES);
 }

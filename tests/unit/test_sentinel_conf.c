@@ -14,16 +14,6 @@ enum server { REDIS_6, REDIS_7, REDIS_8, VALKEY_8, VALKEY_9, FUTURE, UNKNOWN, SE
 
 static const char *next;
 
-/* In the text, "/DIR" stands for the test's directory. */
-static void
-write_file(const char *name, const char *text)
-{
-	char *expanded = temp_text(text);
-
-	temp_write(name, expanded, strlen(expanded), 0644);
-	free(expanded);
-}
-
 /* Checks sentinel.conf. The verdict must contain `part`, or be absent if that is NULL. */
 static void
 expect_of_file(enum server which, const char *part)
@@ -47,7 +37,7 @@ expect_of_file(enum server which, const char *part)
 static void
 expect(enum server which, const char *lines, const char *part)
 {
-	write_file("sentinel.conf", text_of(HEAD "%s\n", lines));
+	temp_write_text("sentinel.conf", text_of(HEAD "%s\n", lines));
 	expect_of_file(which, part);
 }
 
@@ -159,16 +149,16 @@ the_first_few_faults_are_listed(void **state)
 static void
 includes_are_followed_if_their_paths_are_absolute(void **state)
 {
-	write_file("a.inc", "sentinel monitor other 10.0.0.11 6380 2\n");
+	temp_write_text("a.inc", "sentinel monitor other 10.0.0.11 6380 2\n");
 	expect(REDIS_7, "include /DIR/*.inc\nsentinel auth-pass other secret", NULL);
 	expect(REDIS_7, "include /DIR/a.inc\nsentinel auth-pass third secret", "master's name");
 	expect(REDIS_7, "include a.inc\nsentinel auth-pass third secret", NULL);
 	expect(REDIS_7, "include /DIR\nsentinel auth-pass third secret", NULL);
 	expect(
 	    REDIS_7, "include /DIR/a.inc\nsentinel monitor other 10.0.0.11 6380 2", "earlier line");
-	write_file("a.inc", "\nsentinel auth-pass m a secret\n");
+	temp_write_text("a.inc", "\nsentinel auth-pass m a secret\n");
 	expect(REDIS_7, "include /DIR/a.inc", "line 2 (sentinel auth-pass) of the included");
-	write_file("a.inc", "include /DIR/a.inc\ninclude /DIR/a.inc\n");
+	temp_write_text("a.inc", "include /DIR/a.inc\ninclude /DIR/a.inc\n");
 	expect(REDIS_7, "include /DIR/a.inc", NULL);
 }
 
@@ -180,7 +170,7 @@ a_file_that_may_not_be_the_sentinels_own_gets_no_warning(void **state)
 	(void)unlink(temp_path("sentinel.conf"));
 	expect_of_file(REDIS_7, "No such file");
 	assert_null(next);
-	write_file("sentinel.conf", "sentinel myid 1\nsentinel auth-pass m a secret\n");
+	temp_write_text("sentinel.conf", "sentinel myid 1\nsentinel auth-pass m a secret\n");
 	expect_of_file(REDIS_7, "lacks the id");
 	assert_null(next);
 	temp_write("sentinel.conf", binary, sizeof(binary) - 1, 0644);
