@@ -10,6 +10,7 @@
 #include <ifaddrs.h>
 #include <limits.h>
 #include <pwd.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -66,8 +67,8 @@ check_pem_file(const char *file, const char *if_not_pem)
 	close(fd);
 }
 
-void
-generate_check_files(const struct given *g)
+static void
+check_files(const struct given *g)
 {
 	if (g->password_file != NULL)
 		check_regular_file(g->password_file);
@@ -111,6 +112,69 @@ generate_warn_of_exposed_files(const struct given *g)
 	warn_if_exposed(g->password_file);
 	warn_if_exposed(g->redis_password_file);
 	warn_if_exposed(g->key_file);
+}
+
+/* ---- options ---- */
+
+/*
+ * Returns the path made absolute, because svipd runs in another directory. Symbolic links are kept,
+ * as they may lead elsewhere later. Exits if the path cannot be written in svipd.conf.
+ */
+static const char *
+full_path(const char *file)
+{
+	char *dir = file != NULL && file[0] != '\0' && file[0] != '/' ? getcwd(NULL, 0) : NULL;
+	char *full;
+
+	if (file == NULL)
+		return NULL;
+	if (asprintf(&full, "%s%s%s", dir != NULL ? dir : "", dir != NULL ? "/" : "", file) == -1 ||
+	    strlen(full) >= SET_PATH_MAX || charset_quote(full) == '\0')
+		generate_fail(file,
+		    "this path can't be written in svipd.conf: it is too long, or has a character that can't be quoted");
+	free(dir);
+	return full;
+}
+
+static void
+check_user(const char *user)
+{
+	if (user != NULL && (charset_quote(user) == '\0' || strpbrk(user, " \t") != NULL ||
+	                        strlen(user) >= SVIP_NAME_MAX))
+		generate_fail(user,
+		    "this user can't be written in svipd.conf: it is too long, or has a space or a character that can't be quoted");
+}
+
+static void
+check_tls_options(const struct given *g)
+{
+	if ((g->cert_file == NULL) != (g->key_file == NULL))
+		generate_fail("--cert and --key", "must be given together");
+	if (g->ca_file == NULL && (g->cert_file != NULL || g->server_name != NULL))
+		generate_fail(
+		    g->cert_file != NULL ? "--cert" : "--server-name", "needs --cacert, too");
+	if (g->server_name != NULL && svip_name_fault(g->server_name) != NULL)
+		generate_fail(text_of("--server-name \"%s\"", g->server_name),
+		    svip_name_fault(g->server_name));
+}
+
+struct given
+generate_check_options(const struct given *g)
+{
+	struct given full = *g;
+
+	check_user(g->user);
+	check_user(g->redis_user);
+	check_tls_options(g);
+	if (g->redis_user != NULL && g->redis_password_file == NULL)
+		generate_fail("--redis-user", "needs --redis-password-file, too");
+	check_files(g);
+	full.redis_password_file = full_path(g->redis_password_file);
+	full.password_file = full_path(g->password_file);
+	full.ca_file = full_path(g->ca_file);
+	full.cert_file = full_path(g->cert_file);
+	full.key_file = full_path(g->key_file);
+	return full;
 }
 
 /* ---- addresses ---- */

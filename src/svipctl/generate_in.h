@@ -2,7 +2,9 @@
 /*
  * What the files of `config generate` share. Each needs only those below it:
  *
- *   generate          asks a Sentinel what there is, and prints the file
+ *   generate          the command
+ *   generate_print    prints the file
+ *   generate_find     asks a Sentinel what there is
  *   generate_masters  which masters svipd can follow
  *   generate_address  the address by which the other Sentinels know the queried one
  *   generate_includes whether the local redis.conf survives a failover
@@ -15,6 +17,7 @@
 #define SVIPCTL_GENERATE_IN_H
 
 #include <hiredis/hiredis.h>
+#include <net/if.h>
 #include <sys/types.h>
 
 #include <svip/settings.h>
@@ -104,8 +107,8 @@ int generate_certificate_names(const struct generate_tls *, const struct svip_ho
 
 /* ---- generate_check.c: each check exits if `svipd -t` would reject the result ---- */
 
-/* Checks the password files and TLS files that the options name. */
-void generate_check_files(const struct given *);
+/* Validates the options and their files, and returns a copy of them with absolute paths. */
+struct given generate_check_options(const struct given *);
 /* Checks the nodes' addresses. The first is a master's. */
 void generate_check_nodes(const struct svip_addr *node, int n);
 void generate_check_sentinels(const struct svip_host *sentinel, int n, int n_nodes);
@@ -226,5 +229,61 @@ struct generate_access {
 bool generate_address_find(struct generate_conn *sentinel, const struct generate_access *,
     const struct generate_masters *, const struct svip_host *others, int n,
     struct svip_host *address);
+
+/* ---- generate_find.c ---- */
+
+enum { GENERATE_DOWN_MAX = 32, GENERATE_READERS_MAX = 256 };
+
+#define GENERATE_SENTINEL_FILE "/etc/svipd/sentinel.password"
+
+/* A host with a REPLICA_READER. It becomes a node only if it has another role, too. */
+struct generate_reader {
+	struct svip_addr addr;
+	struct svip_host host;
+	bool of_master[SVIP_INSTANCES_MAX];
+};
+
+struct generate_found {
+	struct generate_conn sentinel;
+	struct generate_tls tls;
+	bool redis_plain; /* only the Sentinels use TLS */
+	/* The Sentinel that is queried, at an address that other hosts can reach. */
+	struct svip_host asked;
+	int own;                  /* this host's index among the nodes, or -1 */
+	char interface[IFNAMSIZ]; /* the interface that has this node's address */
+	struct svip_addr mask;    /* that address's netmask; family 0 if unknown */
+	int n_sentinels, n_down, n_nodes;
+	struct svip_host sentinels[SVIP_SENTINELS_MAX];
+	/* Sentinels that are down for one of the masters at least. */
+	struct svip_host down[GENERATE_DOWN_MAX];
+	bool password_typed;    /* Sentinel's password was typed at the prompt */
+	bool by_name;           /* Sentinel knows a Redis by a host name */
+	const char *incomplete; /* a master with replicas that were not found, or NULL */
+	const char *learning;   /* a master whose servers Sentinel may not know yet, or NULL */
+	struct generate_logins logins;
+	struct generate_includes includes;
+	struct svip_addr node[SVIP_NODES_MAX];
+	bool node_up[SVIP_NODES_MAX];       /* at least one Redis on that node is up */
+	uint16_t node_port[SVIP_NODES_MAX]; /* the port of such a Redis */
+	redisReply *reply;                  /* to SENTINEL MASTERS; the caller frees it */
+	struct generate_masters masters;
+	/* For each master, the set of nodes that have its Redis. */
+	uint32_t hosts[SVIP_INSTANCES_MAX];
+	uint32_t added;  /* the set of nodes that add_node() has been given */
+	uint32_t unsure; /* the set of nodes with a REPLICA_UNSURE */
+	size_t current;  /* the master that is being looked at */
+	int n_readers;
+	struct generate_reader reader[GENERATE_READERS_MAX];
+};
+
+/* Logs in to the Sentinel `asked`, and fills in `masters`. Exits if there is none. */
+void generate_find_masters(struct generate_found *, const struct given *);
+/* Finds the nodes and Sentinels of `masters`, and checks them. Closes the connection. */
+void generate_find_hosts(struct generate_found *, const struct given *);
+
+/* ---- generate_print.c ---- */
+
+/* Prints svipd.conf. It sorts the nodes and Sentinels, so no index of one stays valid. */
+void generate_print_file(struct generate_found *, const struct given *);
 
 #endif

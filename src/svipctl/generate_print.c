@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Prints svipd.conf for the cluster that was found. Must not ask any server. */
+#include "generate_in.h"
+
+#include <err.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "util/text.h"
+
+enum { REDIS_PORT = 6379 };
+
+/* What `svipctl check` tolerates with the default of auto-failover-after, and what it advises. */
+enum { TOLERATED_DOWN_AFTER_MS = 5000, ADVISED_DOWN_AFTER_MS = 10000 };
+
+/*
+ * Returns true if the nodes are in different subnets. If this host is not a node, it assumes /24 or
+ * /64.
+ */
+static bool
+is_routed(const struct generate_found *f)
+{
+	const struct svip_addr *one = &f->node[f->own != -1 ? f->own : 0];
+	struct svip_addr mask = f->mask;
+
+	if (mask.family == 0)
+		svip_addr_parse(
+		    one->family == 4 ? "255.255.255.0" : "ffff:ffff:ffff:ffff::", &mask);
+	for (int i = 0; i < f->n_nodes; i++) {
+		if (!svip_addr_beside(&f->node[i], one, &mask))
+			return true;
+	}
+	return false;
+}
+
+static void
+print_lists(struct generate_found *f)
+{
+	qsort(f->sentinels, (size_t)f->n_sentinels, sizeof(f->sentinels[0]), svip_host_order);
+	for (int i = 0; i < f->n_down; i++) {
+		if (svip_host_find(&f->down[i], f->sentinels, f->n_sentinels) == -1)
+			printf(
+			    "# Sentinel %s is down, and left out. Add it if it will return; otherwise run SENTINEL RESET on the others, and " GENERATE_RESET_WAIT
+			    ".\n",
+			    text_host(&f->down[i]));
+	}
+	printf("sentinels = {");
+	for (int i = 0; i < f->n_sentinels; i++)
+		printf("%s \"%s\"", i == 0 ? "" : ",", text_host(&f->sentinels[i]));
+	printf(" }\n");
+	for (int i = 0; i < f->n_nodes; i++) {
+		if (!f->node_up[i])
+			printf(
+			    "# %s: Sentinel can't reach its Redis now. Is it still one of these hosts?\n",
+			    text_addr(&f->node[i]));
+		if ((f->unsure >> i & 1) != 0)
+			printf(
+			    "# %s has replica-priority 0 and is not in sync, so max-data-loss may have set that. Remove it if it is only a backup or read replica.\n",
+			    text_addr(&f->node[i]));
+	}
+	for (int i = 0; i < f->n_readers; i++) {
+		if (svip_addr_find(&f->reader[i].addr, f->node, f->n_nodes) == -1)
+			printf(
+			    "# %s is left out: it only has a replica with replica-priority 0. Add it if that is temporary, as it is if max-data-loss has set it.\n",
+			    text_addr(&f->reader[i].addr));
+	}
+	if (f->incomplete != NULL)
+		printf(
+		    "# Sentinel hides a replica of %s (replica-announced no), and SENTINEL INFO-CACHE did not show it. Add its host.\n",
+		    f->incomplete);
+	if (f->by_name)
+		printf(
+		    "# Sentinel knows these hosts by name. Each must resolve its own name to its address below, not to 127.0.1.1.\n");
+	qsort(f->node, (size_t)f->n_nodes, sizeof(f->node[0]), svip_addr_order);
+	printf("nodes     = {");
+	for (int i = 0; i < f->n_nodes; i++)
+		printf("%s \"%s\"", i == 0 ? "" : ",", text_addr(&f->node[i]));
+	printf(" }\n");
+}
+
+static void
+print_passwords(const struct generate_found *f, const struct given *g)
+{
+	generate_print_text("sentinel-user", g->user);
+	generate_print_text("sentinel-password-file",
+	    f->password_typed ? GENERATE_SENTINEL_FILE : g->password_file);
+	if (f->password_typed)
+		warnx("put Sentinel's password into %s on every node (owner svipd, mode 0600)",
+		    GENERATE_SENTINEL_FILE);
+	generate_login_print(&f->logins, g);
+}
+
+static void
+print_routed(const struct generate_found *f)
+{
+	const char *are = f->own != -1 ? "are" : "seem to be";
+
+	printf(
+	    "# The nodes %s in different subnets, so ARP can't move the address: see NETWORKS.md.\n"
+	    "multicast = \"off\"\n"
+	    "ttl-min   = 250 # heartbeats may cross up to 5 routers\n",
+	    are);
+	warnx(
+	    "the nodes %s in different subnets. ARP can bring the VIP only to a host in the VIP's own subnet, so clients would lose the master if it moved to a host outside that: see \"Hosts in different subnets\" in NETWORKS.md",
+	    are);
+}
+
+static void
+print_tls(const struct generate_found *f, const struct given *g)
+{
+	if (g->ca_file == NULL)
+		return;
+	printf("tls {\n");
+	generate_print_text("\tca-file  ", g->ca_file);
+	generate_print_text("\tcert-file", g->cert_file);
+	generate_print_text("\tkey-file ", g->key_file);
+	if (f->tls.name != NULL && g->server_name == NULL)
+		printf(
+		    "\t# The certificates are not for the servers' addresses, but all match this name.\n");
+	generate_print_text("\tserver-name", f->tls.name);
+	if (f->redis_plain)
+		printf("\twith      = \"sentinel\" # Redis does not use TLS\n");
+	printf("}\n");
+}
+
+static void
+print_instance(const struct generate_found *f, const struct given *g, int i, bool routed)
+{
+	const redisReply *master = f->masters.master[i];
+	const char *interface = f->own != -1 ? f->interface : NULL;
+	const char *name = generate_field(master, "name"), *port = generate_field(master, "port"),
+	           *quorum = generate_field(master, "quorum");
+
+	printf("\n# Now at %s, port %s; down after %s ms, quorum %s.\n",
+	    generate_field(master, "ip"), port, generate_field(master, "down-after-milliseconds"),
+	    quorum);
+	if (strtol(generate_field(master, "down-after-milliseconds"), NULL, 10) <
+	    TOLERATED_DOWN_AFTER_MS)
+		printf(
+		    "# With so short a timeout svipd leaves some failovers to Sentinel, which can take longer.\n"
+		    "# Better, on every Sentinel: SENTINEL SET %s down-after-milliseconds %d\n",
+		    name, ADVISED_DOWN_AFTER_MS);
+	printf("vip \"%s\" {\n\tinterface = \"%s\"%s\n", name,
+	    interface == NULL ? "eth0" : interface,
+	    interface == NULL ? " # a guess: this host is not a node" : "");
+	printf("\taddress   = { \"CHANGE-ME\" } # the virtual address: %s\n",
+	    routed ? "one that the network routes to its holder"
+	           : "an unused one in the interface's subnet");
+	if (strtol(port, NULL, 10) != REDIS_PORT)
+		printf("\tredis     = \"%s\"\n", port);
+	generate_login_print_own(&f->logins, g, i, name);
+	printf("}\n");
+}
+
+void
+generate_print_file(struct generate_found *f, const struct given *g)
+{
+	/* Call this before print_lists() sorts the nodes, which makes the index f->own invalid. */
+	bool routed = is_routed(f);
+
+	printf(
+	    "# /etc/svipd/svipd.conf, generated from the Sentinel at %s.\n"
+	    "# Review it, fill in the addresses, check it with svipd -t, and copy it to every node. svipd.conf(5) describes every key.\n",
+	    text_host(&f->asked));
+	printf("cluster   = \"%s\" # a unique name for this cluster\n",
+	    generate_field(f->masters.master[0], "name"));
+	print_lists(f);
+	if (routed)
+		print_routed(f);
+	printf(
+	    "key-file  = \"/etc/svipd/key\" # svipctl keygen /etc/svipd/key, once; chown it to svipd, and copy it to every node\n");
+	printf("auto-failover = \"on\" # do not wait for Sentinel's down-after-milliseconds\n");
+	printf(
+	    "#fence = \"nftables\" # recommended if all nodes have nftables; a later change needs a restart of each\n");
+	printf(
+	    "#max-data-loss = \"10s\" # rather stay down than promote a replica that lacks more; not for a cache\n");
+	printf(
+	    "#expedite-failover = \"20s\" # rather wait for a master that restarts than promote a replica at once\n");
+	print_passwords(f, g);
+	print_tls(f, g);
+	for (size_t i = 0; i < f->masters.n; i++)
+		print_instance(f, g, (int)i, routed);
+}
