@@ -200,20 +200,6 @@ conf_announce(struct conf_loader *l, const struct conf_value *v, void *to)
 	return svip_host_parse(v->text, 0, to) ? NULL : "is not HOST or HOST:PORT";
 }
 
-/* Returns true if the address is its IPv4 subnet's network address or broadcast address. */
-static bool
-is_border(const struct svip_addr *a)
-{
-	uint32_t n, rest;
-
-	if (a->family != 4 || a->prefix >= 31)
-		return false;
-	memcpy(&n, a->bytes, sizeof(n));
-	rest = UINT32_MAX >> a->prefix;
-	n = ntohl(n) & rest;
-	return n == 0 || n == rest;
-}
-
 const char *
 conf_address(struct conf_loader *l, const struct conf_value *v, void *to)
 {
@@ -223,15 +209,9 @@ conf_address(struct conf_loader *l, const struct conf_value *v, void *to)
 
 	if (!svip_addr_parse(v->text, &a))
 		return "is not an IP address, with or without /PREFIX";
-	if (a.prefix == 0)
-		return "has no network: /32 and /128 are the usual prefixes";
-	if (svip_addr_loopback(&a))
-		return "is a loopback address";
-	why = host_address_fault(&a);
+	why = host_address_check_vip(&a);
 	if (why != NULL)
 		return why;
-	if (is_border(&a))
-		return "is the network's own or its broadcast address";
 	if (a.family == 4 && a.prefix != 32)
 		conf_say(l, CONF_WARNING, v->at,
 		    "\"%s\": with a prefix other than /32 the address becomes the source of this host's connections to that subnet, unless the host has another one there",

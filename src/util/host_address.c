@@ -27,3 +27,34 @@ host_address_fault(const struct svip_addr *a)
 		return "is a link-local address, which is not reachable without an interface name";
 	return NULL;
 }
+
+/* Returns true if the address is its IPv4 subnet's network address or broadcast address. */
+static bool
+is_border(const struct svip_addr *a)
+{
+	uint32_t n, rest;
+
+	if (a->family != 4 || a->prefix >= 31)
+		return false;
+	memcpy(&n, a->bytes, sizeof(n));
+	rest = UINT32_MAX >> a->prefix;
+	n = ntohl(n) & rest;
+	return n == 0 || n == rest;
+}
+
+const char *
+host_address_check_vip(const struct svip_addr *a)
+{
+	const char *why;
+
+	if (a->prefix == 0)
+		return "has no network: /32 and /128 are the usual prefixes";
+	if (svip_addr_loopback(a))
+		return "is a loopback address";
+	why = host_address_fault(a);
+	if (why != NULL)
+		return why;
+	if (is_border(a))
+		return "is the network's own or its broadcast address";
+	return NULL;
+}

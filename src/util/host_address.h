@@ -10,4 +10,7 @@ bool host_address_is_multicast(const struct svip_addr *);
 /* Returns why no host can be reached at this address ("is …"), or NULL if it is valid. */
 const char *host_address_fault(const struct svip_addr *);
 
+/* Returns why this address, with its prefix length, can't be a virtual one, or NULL if it can. */
+const char *host_address_check_vip(const struct svip_addr *);
+
 #endif
