@@ -155,7 +155,8 @@ check_tls_options(const struct given *g)
 		    g->cert_file != NULL ? "--cert" : "--server-name", "needs --cacert, too");
 	if (g->server_name != NULL && svip_name_fault(g->server_name) != NULL)
 		generate_fail(text_of("--server-name \"%s\"", g->server_name),
-		    svip_name_fault(g->server_name));
+		    text_of("%s; if the certificates have no such name, " GENERATE_NEEDS_NAME,
+		        svip_name_fault(g->server_name)));
 }
 
 struct given

@@ -28,6 +28,10 @@
 /* Part of all advice to reset. OPERATE.md has the same time under "Reset the Sentinels". */
 #define GENERATE_RESET_WAIT "wait 30 s after each"
 
+/* The advice for a certificate that no server-name can match. */
+#define GENERATE_NEEDS_NAME                                                                        \
+	"svipd needs each server's address in its certificate, or one name or domain in all of them: issue certificates that have this in their subjectAltName"
+
 /* ---- generate_conn.c ---- */
 
 /* How to connect. */
@@ -100,8 +104,10 @@ const char *generate_field(const redisReply *, const char *name);
 
 enum { GENERATE_NAMES_MAX = 16 };
 
-/* Reads the DNS names and addresses in the certificate of a server, if the CA has signed it.
- * Returns how many there are. */
+/*
+ * Reads the DNS names and addresses in the certificate of a server, if the CA has signed it. If it
+ * has none, its common name counts. Returns how many there are.
+ */
 int generate_certificate_names(const struct generate_tls *, const struct svip_host *,
     char names[GENERATE_NAMES_MAX][SVIP_HOST_MAX]);
 

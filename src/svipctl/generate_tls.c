@@ -17,7 +17,7 @@ struct names {
 static const char *
 names_text(const struct names *names)
 {
-	const char *text = names->n > 0 ? names->name[0] : "no name (it has no subjectAltName)";
+	const char *text = names->name[0];
 
 	for (int i = 1; i < names->n; i++)
 		text = text_of("%s, %s", text, names->name[i]);
@@ -31,6 +31,8 @@ mismatch_text(const struct generate_tls *tls, const struct svip_host *host)
 	struct names names;
 
 	names.n = generate_certificate_names(tls, host, names.name);
+	if (names.n == 0)
+		return "its certificate names no host in a subjectAltName, and has no host name as its common name";
 	return text_of(
 	    "its certificate is for %s, not for %s", names_text(&names), tls->name ?: host->name);
 }
@@ -72,7 +74,7 @@ generate_tls_begin(struct generate_tls *tls, const struct svip_host *sentinel)
 		    text_of("%s: %s", why,
 		        name != NULL
 		            ? text_of("if that is the right server, use --server-name %s", name)
-		            : "give a name that it is for with --server-name NAME"));
+		            : GENERATE_NEEDS_NAME));
 	}
 	tls->name = name;
 }
@@ -174,8 +176,7 @@ generate_tls_settle(struct generate_tls *tls, const char *given, const struct ge
 		next =
 		    "leave out --server-name, and give --sentinel by the address in its certificate";
 	else
-		next =
-		    "svipd needs each server's address in its certificate, or one name or domain in all of them";
+		next = GENERATE_NEEDS_NAME;
 	next = strdup(next); /* temporary texts are reused before it is printed */
 	why = mismatch_text(tls, &reached.host[wrong]);
 	generate_fail(text_host(&reached.host[wrong]), text_of("%s: %s", why, next ?: ""));
