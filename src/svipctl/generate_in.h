@@ -11,6 +11,7 @@
  *   generate_login    which masters take which password
  *   generate_tls      which server-name fits all certificates
  *   generate_check    refuses what svipd would reject
+ *   generate_password reads a password from a file or a terminal
  *   generate_conn     connections, plain or with TLS, and why they fail
  */
 #ifndef SVIPCTL_GENERATE_IN_H
@@ -18,6 +19,7 @@
 
 #include <hiredis/hiredis.h>
 #include <net/if.h>
+#include <stdio.h>
 #include <sys/types.h>
 
 #include <svip/settings.h>
@@ -72,17 +74,6 @@ void generate_fail(const char *about, const char *why) __attribute__((noreturn))
 /* Prints a key with a quoted text, unless the text is NULL or empty. */
 void generate_print_text(const char *key, const char *text);
 
-/*
- * Reads the first line of a file, without the line ending. Exits if it can't, or if svipd would
- * reject the file's content.
- */
-void generate_read_password(const char *file, char out[SET_SECRET_MAX]);
-/*
- * Prompts for a password. Returns false if there is no terminal, or nothing is typed. Exits if the
- * password is too long for svipd.
- */
-bool generate_prompt(const char *prompt, char out[SET_SECRET_MAX]);
-
 /* Connects. A failure shows as a missing reply to the first command. */
 void generate_open(struct generate_conn *, const struct generate_tls *, const struct svip_host *);
 void generate_close(struct generate_conn *);
@@ -110,6 +101,19 @@ enum { GENERATE_NAMES_MAX = 16 };
  */
 int generate_certificate_names(const struct generate_tls *, const struct svip_host *,
     char names[GENERATE_NAMES_MAX][SVIP_HOST_MAX]);
+
+/* ---- generate_password.c ---- */
+
+/*
+ * Reads the first line of a file, without the line ending. Exits if it can't, or if svipd would
+ * reject the file's content.
+ */
+void generate_read_password(const char *file, char out[SET_SECRET_MAX]);
+/*
+ * Prompts for a password. Returns false if there is no terminal, or nothing is typed. Exits if the
+ * password is too long for svipd, and on Ctrl-C.
+ */
+bool generate_prompt(const char *prompt, char out[SET_SECRET_MAX]);
 
 /* ---- generate_check.c: each check exits if `svipd -t` would reject the result ---- */
 

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Reads a password from a file or a terminal. Must not show it, or leave a copy in memory. */
+#include "generate_in.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <string.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include "util/charset.h"
+#include "util/text.h"
+
+static void __attribute__((noreturn))
+refuse_long_password(const char *about, char password[SET_SECRET_MAX])
+{
+	explicit_bzero(password, SET_SECRET_MAX);
+	generate_fail(about,
+	    text_of(
+	        "is too long: svipd reads a password file of at most %d bytes, including the line ending; give svipd an ACL user with a shorter password",
+	        SET_SECRET_MAX - 1));
+}
+
+void
+generate_read_password(const char *file, char out[SET_SECRET_MAX])
+{
+	FILE *f = fopen(file, "re");
+	const char *why;
+	size_t n = 0;
+
+	/* Read without a stdio buffer, which would keep a copy of the password. */
+	if (f != NULL && setvbuf(f, NULL, _IONBF, 0) == 0)
+		n = fread(out, 1, SET_SECRET_MAX, f);
+	if (n == 0)
+		generate_fail(file, f == NULL || ferror(f) != 0 ? strerror(errno) : "is empty");
+	fclose(f);
+	if (n == SET_SECRET_MAX)
+		refuse_long_password(file, out);
+	out[n] = '\0';
+	why = charset_fault(file, out, n);
+	if (why != NULL)
+		generate_fail(file, why);
+	charset_text(out, n);
+	out[strcspn(out, "\r\n")] = '\0';
+	if (out[0] != '\0')
+		return;
+	explicit_bzero(out, SET_SECRET_MAX);
+	generate_fail(file, "has an empty first line: the password must be on the first line");
+}
+
+/* ---- the prompt: getpass(3) would take Ctrl-C for a part of the password ---- */
+
+static const int interrupts[] = { SIGINT, SIGQUIT, SIGTERM, SIGHUP };
+
+enum { INTERRUPTS = sizeof(interrupts) / sizeof(interrupts[0]) };
+
+static struct termios usual_mode;
+
+/* Restores the terminal, and ends the program by the same signal, so that a script stops, too. */
+static void
+on_interrupt(int number)
+{
+	static const char message[] = "\nsvipctl: interrupted, and nothing was written\n";
+
+	tcsetattr(STDIN_FILENO, TCSAFLUSH, &usual_mode);
+	(void)!write(STDERR_FILENO, message, sizeof(message) - 1);
+	signal(number, SIG_DFL);
+	raise(number);
+}
+
+/* Shows the prompt on `screen`, and reads as much of a line as fits. */
+static void
+read_without_echo(int screen, const char *prompt, char out[SET_SECRET_MAX])
+{
+	struct termios hidden = usual_mode;
+	size_t n = 0;
+
+	hidden.c_lflag &= ~(tcflag_t)(ECHO | ECHONL);
+	/* After Ctrl-Z, the shell would resume the program with the echo on. */
+	hidden.c_cc[VSUSP] = _POSIX_VDISABLE;
+	if (tcsetattr(STDIN_FILENO, TCSAFLUSH, &hidden) == -1)
+		generate_fail("the terminal", strerror(errno));
+	dprintf(screen, "%s", prompt);
+	while (n < SET_SECRET_MAX - 1 && read(STDIN_FILENO, &out[n], 1) == 1 && out[n] != '\n')
+		n++;
+	out[n] = '\0';
+	/* This discards the rest of a long line, which the shell would otherwise run. */
+	tcsetattr(STDIN_FILENO, TCSAFLUSH, &usual_mode);
+	dprintf(screen, "\n");
+}
+
+bool
+generate_prompt(const char *prompt, char out[SET_SECRET_MAX])
+{
+	const struct sigaction action = { .sa_handler = on_interrupt };
+	struct sigaction before[INTERRUPTS];
+	int tty;
+
+	if (tcgetattr(STDIN_FILENO, &usual_mode) == -1)
+		return false;
+	tty = open("/dev/tty", O_WRONLY | O_CLOEXEC);
+	for (int i = 0; i < INTERRUPTS; i++)
+		sigaction(interrupts[i], &action, &before[i]);
+	read_without_echo(tty != -1 ? tty : STDERR_FILENO, prompt, out);
+	for (int i = 0; i < INTERRUPTS; i++)
+		sigaction(interrupts[i], &before[i], NULL);
+	if (tty != -1)
+		close(tty);
+	if (strlen(out) + strlen("\n") >= SET_SECRET_MAX)
+		refuse_long_password("the password", out);
+	return out[0] != '\0';
+}
