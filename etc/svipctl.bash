@@ -32,6 +32,8 @@ _svip_offer()
 		compopt -o filenames 2>/dev/null
 		compgen -f -- "$cur"
 		;;
+	DIRECTORY) compgen -d -- "$cur" ;;
+	MODE) compgen -W "auto nftables required lifetime" -- "$cur" ;;
 	NAME) compgen -W "$(_svip_known "$program" vip "$@")" -- "$cur" ;;
 	NODE) compgen -W "$(_svip_known "$program" peer "$@")" -- "$cur" ;;
 	LEVEL) compgen -W "error warning notice info debug" -- "$cur" ;;
@@ -90,7 +92,7 @@ _svip()
 			[ -n "$value" ] || continue
 			if [ $((i + 1)) -eq "$COMP_CWORD" ]; then
 				mapfile -t COMPREPLY < <(_svip_offer "$value" "$cur" "$program" "${socket[@]}")
-				[[ $value != *FILE && $value != SOCKET ]] || compopt -o filenames 2>/dev/null
+				[[ $value != *FILE && $value != SOCKET && $value != DIRECTORY ]] || compopt -o filenames 2>/dev/null
 				return 0
 			fi
 			i=$((i + 1))

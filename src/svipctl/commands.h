@@ -3,9 +3,11 @@
 #ifndef SVIPCTL_COMMANDS_H
 #define SVIPCTL_COMMANDS_H
 
+#include <svip/types.h>
+
 #include "show.h"
 
-enum { ABSENT_MAX = 7 };
+enum { ABSENT_MAX = 7, GIVEN_VIPS_MAX = 2 * SVIP_INSTANCES_MAX };
 
 /* What the command line says. */
 struct given {
@@ -14,9 +16,12 @@ struct given {
 	int json;
 	int cluster, now, force, all, verbose, must_run; /* int, as getopt_long() sets them */
 	const char *to;                                  /* for `handover`; NULL: not given */
-	/* for `config generate`; NULL: not given */
+	/* for `config generate` and `setup`; NULL: not given */
 	const char *sentinel, *user, *password_file, *ca_file, *cert_file, *key_file;
 	const char *server_name, *redis_user, *redis_password_file;
+	const char *fence, *dir; /* for `setup`; NULL: not given */
+	int n_vips;
+	const char **vip;
 	int n_absent; /* for `config apply`: nodes that may be missing */
 	char *absent[ABSENT_MAX];
 	/* The number of the command's arguments, which are in `arg`. */
@@ -103,5 +108,13 @@ command config_generate;
  * overwrites.
  */
 command keygen;
+
+enum { KEYGEN_LINE_LEN = 2 * SVIP_KEY_LEN + 1 };
+
+/* Makes the content of a new key file. It ends with a newline, and has no NUL. */
+void keygen_make_line(char line[KEYGEN_LINE_LEN]);
+
+/* Writes svipd.conf, a key and the passwords for a new cluster: all of these files, or none. */
+command setup_host;
 
 #endif

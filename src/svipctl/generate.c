@@ -7,23 +7,36 @@
 
 #include <signal.h>
 
-enum { SENTINEL_PORT = 26379 };
+static void
+check_passwords(struct generate_found *f, const struct given *g)
+{
+	static struct svip_host master[SVIP_INSTANCES_MAX];
+
+	for (size_t i = 0; i < f->masters.n; i++)
+		master[i] = generate_locate_master(f, i);
+	generate_login_find(&f->logins, g, &f->redis_tls, master, (int)f->masters.n);
+}
 
 int
 config_generate(const struct given *g)
 {
 	static struct generate_found f;
-	struct given given;
+	struct given given = *g;
 
-	if (!svip_host_parse(g->sentinel, SENTINEL_PORT, &f.asked))
-		generate_fail(g->sentinel, "not HOST:PORT");
-	given = generate_check_options(g);
+	f.asked = generate_parse_sentinel(g->sentinel);
+	generate_check_options(&given);
+	generate_check_password_files(&given);
+	generate_check_tls_files(&given);
 	signal(SIGPIPE, SIG_IGN); /* a server may hang up before a command is sent */
 	generate_find_masters(&f, &given);
 	generate_find_hosts(&f, &given);
-	generate_warn_of_exposed_files(&given);
+	check_passwords(&f, &given);
+	generate_warn_of_missing_servers(&f);
+	generate_warn_if_exposed(given.password_file);
+	generate_warn_if_exposed(given.redis_password_file);
+	generate_warn_if_exposed(given.key_file);
 	signal(SIGPIPE, SIG_DFL);
-	generate_print_file(&f, &given);
+	generate_print_file(&(struct generate_target){ .out = stdout }, &f, &given);
 	freeReplyObject(f.reply);
 	return DONE;
 }

@@ -67,23 +67,35 @@ check_pem_file(const char *file, const char *if_not_pem)
 	close(fd);
 }
 
-static void
-check_files(const struct given *g)
+void
+generate_check_password_files(struct given *g)
 {
+	if (g->redis_user != NULL && g->redis_password_file == NULL)
+		generate_fail("--redis-user", "needs --redis-password-file, too");
 	if (g->password_file != NULL)
 		check_regular_file(g->password_file);
 	if (g->redis_password_file != NULL)
 		check_regular_file(g->redis_password_file);
+	g->redis_password_file = generate_make_absolute(g->redis_password_file);
+	g->password_file = generate_make_absolute(g->password_file);
+}
+
+void
+generate_check_tls_files(struct given *g)
+{
 	if (g->ca_file != NULL)
 		check_pem_file(g->ca_file, "--cacert is not a certificate in PEM format");
 	if (g->cert_file != NULL)
 		check_pem_file(g->cert_file, "--cert is not a certificate in PEM format");
 	if (g->key_file != NULL)
 		check_pem_file(g->key_file, "--key is not a private key in PEM format");
+	g->ca_file = generate_make_absolute(g->ca_file);
+	g->cert_file = generate_make_absolute(g->cert_file);
+	g->key_file = generate_make_absolute(g->key_file);
 }
 
-static void
-warn_if_exposed(const char *file)
+void
+generate_warn_if_exposed(const char *file)
 {
 	const struct passwd *user = getpwnam("svipd") ?: getpwnam("nobody");
 	char real[PATH_MAX];
@@ -106,22 +118,10 @@ warn_if_exposed(const char *file)
 		              next));
 }
 
-void
-generate_warn_of_exposed_files(const struct given *g)
-{
-	warn_if_exposed(g->password_file);
-	warn_if_exposed(g->redis_password_file);
-	warn_if_exposed(g->key_file);
-}
-
 /* ---- options ---- */
 
-/*
- * Returns the path made absolute, because svipd runs in another directory. Symbolic links are kept,
- * as they may lead elsewhere later. Exits if the path cannot be written in svipd.conf.
- */
-static const char *
-full_path(const char *file)
+char *
+generate_make_absolute(const char *file)
 {
 	char *dir = file != NULL && file[0] != '\0' && file[0] != '/' ? getcwd(NULL, 0) : NULL;
 	char *full;
@@ -159,23 +159,12 @@ check_tls_options(const struct given *g)
 		        svip_name_fault(g->server_name)));
 }
 
-struct given
+void
 generate_check_options(const struct given *g)
 {
-	struct given full = *g;
-
 	check_user(g->user);
 	check_user(g->redis_user);
 	check_tls_options(g);
-	if (g->redis_user != NULL && g->redis_password_file == NULL)
-		generate_fail("--redis-user", "needs --redis-password-file, too");
-	check_files(g);
-	full.redis_password_file = full_path(g->redis_password_file);
-	full.password_file = full_path(g->password_file);
-	full.ca_file = full_path(g->ca_file);
-	full.cert_file = full_path(g->cert_file);
-	full.key_file = full_path(g->key_file);
-	return full;
 }
 
 /* ---- addresses ---- */

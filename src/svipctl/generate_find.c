@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Queries a Sentinel for the masters, replicas and other Sentinels. Must change nothing. */
+/* Queries a Sentinel for the replicas and the other Sentinels. Must change nothing. */
 #include "generate_in.h"
 
 #include <ifaddrs.h>
@@ -23,80 +23,6 @@ enum replica_kind {
 	REPLICA_READER, /* priority 0, and it follows its master: a backup or read replica */
 	REPLICA_UNSURE, /* priority 0, but it does not follow, so max-data-loss may have set that */
 };
-
-/* ---- asking ---- */
-
-/* Sends a command and returns the reply, which the caller frees. Exits on an error or no reply. */
-#define ask(c, about, ...) need_answer(c, about, generate_command(c, __VA_ARGS__))
-static redisReply *
-need_answer(struct generate_conn *c, const char *about, redisReply *r)
-{
-	const char *why;
-
-	if (r == NULL) {
-		(void)generate_fault(c, &why);
-		generate_fail(text_host(&c->host), why);
-	}
-	if (r->type == REDIS_REPLY_ERROR)
-		generate_fail(about, r->str);
-	return r;
-}
-
-/* Sentinel's password. It is wiped at exit, because any step may end the program. */
-static char password[SET_SECRET_MAX];
-
-static void
-wipe_password(void)
-{
-	explicit_bzero(password, sizeof(password));
-}
-
-static void
-log_in(struct generate_found *f, const struct given *g)
-{
-	redisReply *r = generate_auth(&f->sentinel, g->user, password);
-
-	freeReplyObject(need_answer(&f->sentinel, text_host(&f->asked), r));
-}
-
-static void
-connect_to_sentinel(struct generate_found *f, const struct given *g)
-{
-	atexit(wipe_password);
-	f->tls = (struct generate_tls){ g->ca_file, g->cert_file, g->key_file, g->server_name };
-	if (g->ca_file != NULL)
-		generate_tls_begin(&f->tls, &f->asked);
-	if (g->password_file != NULL) {
-		generate_tls_confirm(&f->tls, g->server_name, &f->asked);
-		generate_read_password(g->password_file, password);
-	}
-	generate_open(&f->sentinel, &f->tls, &f->asked);
-	if (g->password_file != NULL)
-		log_in(f, g);
-}
-
-/*
- * Returns the reply to SENTINEL MASTERS. Prompts for the password if Sentinel requires one and no
- * file was given.
- */
-static redisReply *
-ask_masters(struct generate_found *f, const struct given *g)
-{
-	redisReply *r = generate_command(&f->sentinel, "SENTINEL MASTERS");
-
-	if (!generate_is_noauth(r) || g->password_file != NULL)
-		return need_answer(&f->sentinel, g->sentinel, r);
-	freeReplyObject(r);
-	generate_tls_confirm(&f->tls, g->server_name, &f->asked);
-	if (!generate_prompt(text_of("Password of Sentinel %s: ", text_host(&f->asked)), password))
-		generate_fail(g->sentinel,
-		    "requires a password (NOAUTH): put it into a file, and add --sentinel-password-file " GENERATE_SENTINEL_FILE);
-	log_in(f, g);
-	f->password_typed = true;
-	return ask(&f->sentinel, g->sentinel, "SENTINEL MASTERS");
-}
-
-/* ---- discovering the cluster ---- */
 
 static bool
 is_down(const redisReply *r)
@@ -345,7 +271,7 @@ static void
 add_other_sentinels(struct generate_found *f, const redisReply *master, const redisReply *replicas)
 {
 	const char *name = generate_field(master, "name");
-	redisReply *r = ask(&f->sentinel, name, "SENTINEL SENTINELS %s", name);
+	redisReply *r = generate_ask(&f->sentinel, name, "SENTINEL SENTINELS %s", name);
 
 	for (size_t i = 0; i < r->elements; i++) {
 		uint16_t port = (uint16_t)atoi(generate_field(r->element[i], "port"));
@@ -403,7 +329,7 @@ look_at_master(struct generate_found *f, const struct given *g, const redisReply
 		    text_of(
 		        "Sentinel monitors this master at port %s: give it a port from 1 to 65535",
 		        generate_field(master, "port")));
-	r = ask(&f->sentinel, name, "SENTINEL REPLICAS %s", name);
+	r = generate_ask(&f->sentinel, name, "SENTINEL REPLICAS %s", name);
 	add_node(f, generate_field(master, "ip"), (uint16_t)atoi(generate_field(master, "port")),
 	    !is_down(master));
 	for (size_t i = 0; i < r->elements; i++)
@@ -438,6 +364,14 @@ any_runs_on(const struct generate_found *f, const struct svip_host *server, int 
 	return false;
 }
 
+bool
+generate_has_sentinel_at(const struct generate_found *f, const struct svip_addr *addr)
+{
+	return any_runs_on(f, &f->asked, 1, addr) ||
+	       any_runs_on(f, f->sentinels, f->n_sentinels, addr) ||
+	       any_runs_on(f, f->down, f->n_down, addr);
+}
+
 /* Makes nodes of the readers' hosts that have a Sentinel or another Redis, too. */
 static void
 add_readers_with_other_roles(struct generate_found *f)
@@ -446,9 +380,7 @@ add_readers_with_other_roles(struct generate_found *f)
 		int node;
 
 		if (svip_addr_find(&r->addr, f->node, f->n_nodes) == -1 &&
-		    !any_runs_on(f, &f->asked, 1, &r->addr) &&
-		    !any_runs_on(f, f->sentinels, f->n_sentinels, &r->addr) &&
-		    !any_runs_on(f, f->down, f->n_down, &r->addr))
+		    !generate_has_sentinel_at(f, &r->addr))
 			continue;
 		node = add_node(f, r->host.name, r->host.port, true);
 		for (size_t i = 0; i < f->masters.n; i++)
@@ -476,8 +408,8 @@ check_hosts(const struct generate_found *f, size_t i)
 }
 
 /* Sentinels that refuse each other stay unknown to each other, or count as down. */
-static void
-warn_of_missing_servers(const struct generate_found *f)
+void
+generate_warn_of_missing_servers(const struct generate_found *f)
 {
 	if (f->learning != NULL)
 		generate_complain(f->learning,
@@ -521,7 +453,7 @@ identify_asked(struct generate_found *f, const struct given *g)
 	const struct generate_access access = {
 		.tls = { g->ca_file, g->cert_file, g->key_file, g->server_name },
 		.user = g->user,
-		.password = f->sentinel.logged_in ? password : NULL,
+		.password = f->sentinel.logged_in ? generate_get_sentinel_password() : NULL,
 	};
 	struct svip_addr a = resolve(f, f->asked.name);
 	struct svip_host known;
@@ -577,33 +509,15 @@ check_certificates(struct generate_found *f, const struct given *g)
 		if (f->node_up[i])
 			servers.host[servers.n++] = host_at(f->node[i], f->node_port[i]);
 	}
-	f->redis_plain = !generate_tls_settle(&f->tls, g->server_name, &servers);
+	if (generate_tls_settle(&f->tls, g->server_name, &servers))
+		f->redis_tls = f->tls;
 }
 
-static void
-check_passwords(struct generate_found *f, const struct given *g)
+struct svip_host
+generate_locate_master(const struct generate_found *f, size_t i)
 {
-	static struct svip_host master[SVIP_INSTANCES_MAX];
-	static const struct generate_tls without;
-
-	for (size_t i = 0; i < f->masters.n; i++)
-		master[i] = host_at(resolve(f, generate_field(f->masters.master[i], "ip")),
-		    (uint16_t)atoi(generate_field(f->masters.master[i], "port")));
-	generate_login_find(
-	    &f->logins, g, f->redis_plain ? &without : &f->tls, master, (int)f->masters.n);
-}
-
-void
-generate_find_masters(struct generate_found *f, const struct given *g)
-{
-	connect_to_sentinel(f, g);
-	f->reply = ask_masters(f, g);
-	if (g->user != NULL && g->user[0] != '\0' && !f->sentinel.logged_in)
-		generate_fail("--sentinel-user",
-		    "needs --sentinel-password-file, too; or leave it out, as this Sentinel requires no password");
-	generate_masters_choose(&f->masters, f->reply, &f->sentinel, g);
-	if (f->masters.n == 0)
-		generate_fail(text_host(&f->asked), "monitors no master that svipd could follow");
+	return host_at(resolve(f, generate_field(f->masters.master[i], "ip")),
+	    (uint16_t)atoi(generate_field(f->masters.master[i], "port")));
 }
 
 void
@@ -617,7 +531,6 @@ generate_find_hosts(struct generate_found *f, const struct given *g)
 	}
 	generate_includes_check(&f->includes);
 	identify_asked(f, g);
-	wipe_password();
 	add_readers_with_other_roles(f);
 	generate_check_nodes(f->node, f->n_nodes);
 	for (size_t i = 0; i < f->masters.n; i++)
@@ -628,6 +541,4 @@ generate_find_hosts(struct generate_found *f, const struct given *g)
 	generate_close(&f->sentinel);
 	if (g->ca_file != NULL)
 		check_certificates(f, g);
-	check_passwords(f, g);
-	warn_of_missing_servers(f);
 }

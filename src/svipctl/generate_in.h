@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * What the files of `config generate` share. Each needs only those below it:
+ * What the files of `config generate` share, also with `setup`. Each needs only those below it:
  *
  *   generate          the command
  *   generate_print    prints the file
  *   generate_find     asks a Sentinel what there is
+ *   generate_sentinel logs in to that Sentinel
  *   generate_masters  which masters svipd can follow
  *   generate_address  the address by which the other Sentinels know the queried one
  *   generate_includes whether the local redis.conf survives a failover
@@ -72,7 +73,7 @@ void generate_complain(const char *about, const char *why);
 void generate_fail(const char *about, const char *why) __attribute__((noreturn));
 
 /* Prints a key with a quoted text, unless the text is NULL or empty. */
-void generate_print_text(const char *key, const char *text);
+void generate_print_text(FILE *, const char *key, const char *text);
 
 /* Connects. A failure shows as a missing reply to the first command. */
 void generate_open(struct generate_conn *, const struct generate_tls *, const struct svip_host *);
@@ -89,7 +90,8 @@ enum generate_fault generate_fault(struct generate_conn *, const char **why);
  */
 enum generate_fault generate_try(
     const struct generate_tls *, const struct svip_host *, const char **why);
-bool generate_is_noauth(const redisReply *);
+/* Returns true if the reply is an error that begins with this text. The reply may be NULL. */
+bool generate_is_error(const redisReply *, const char *begin);
 /* Returns a field's value from a flat array of names and values, or "" if it is missing. */
 const char *generate_field(const redisReply *, const char *name);
 
@@ -114,19 +116,30 @@ void generate_read_password(const char *file, char out[SET_SECRET_MAX]);
  * password is too long for svipd, and on Ctrl-C.
  */
 bool generate_prompt(const char *prompt, char out[SET_SECRET_MAX]);
+/* Exits because a server has rejected a password. `file` and `user` may be NULL. */
+void generate_refuse_password(const char *server, const struct svip_host *, const char *file,
+    const char *user, const char *user_option) __attribute__((noreturn));
 
 /* ---- generate_check.c: each check exits if `svipd -t` would reject the result ---- */
 
-/* Validates the options and their files, and returns a copy of them with absolute paths. */
-struct given generate_check_options(const struct given *);
+/* Checks the users and the server name, and that the options for TLS fit together. */
+void generate_check_options(const struct given *);
+/* Check the files that the options name, and make their paths absolute. */
+void generate_check_password_files(struct given *);
+void generate_check_tls_files(struct given *);
+/*
+ * Returns the path made absolute, because svipd runs in another directory. Symbolic links are kept,
+ * as they may lead elsewhere later. Exits if the path cannot be written in svipd.conf. The caller may free it.
+ */
+char *generate_make_absolute(const char *file);
 /* Checks the nodes' addresses. The first is a master's. */
 void generate_check_nodes(const struct svip_addr *node, int n);
 void generate_check_sentinels(const struct svip_host *sentinel, int n, int n_nodes);
 /*
  * Warns of a secret's file whose owner or mode svipd would reject. That is no reason to fail,
- * because the cure does not change the configuration.
+ * because the cure does not change the configuration. `file` may be NULL.
  */
-void generate_warn_of_exposed_files(const struct given *);
+void generate_warn_if_exposed(const char *file);
 
 /* Returns true if this host has the address. */
 bool generate_is_local(const struct svip_addr *);
@@ -175,7 +188,13 @@ struct generate_logins {
 	enum generate_login master[SVIP_INSTANCES_MAX];
 	int count[LOGIN_OWN + 1];
 	bool tried; /* a password was given or typed */
+	/* For LOGIN_OWN: the file with that password, or NULL if the user has to create one. */
+	const char *own_file[SVIP_INSTANCES_MAX];
 };
+
+/* Tries a password, or none if it is empty. With LOGIN_UNKNOWN, *why is the cause (text_of()). */
+enum generate_login generate_login_try(const struct generate_tls *, const struct svip_host *master,
+    const char *user, const char *password, const char **why);
 
 /* Asks each of n masters whether it requires a password, and tries the one that is given. Ends the
  * program if all that require one reject it. */
@@ -185,10 +204,10 @@ void generate_login_find(struct generate_logins *, const struct given *,
  * Prints the configuration keys for the Redis login that go outside the vip blocks, and tells the
  * user on stderr which password file to create.
  */
-void generate_login_print(const struct generate_logins *, const struct given *);
+void generate_login_print(FILE *, const struct generate_logins *, const struct given *);
 /* Like generate_login_print(), but for the keys inside the vip block of master i. */
 void generate_login_print_own(
-    const struct generate_logins *, const struct given *, int i, const char *name);
+    FILE *, const struct generate_logins *, const struct given *, int i, const char *name);
 
 /* ---- generate_includes.c ---- */
 
@@ -254,9 +273,10 @@ struct generate_reader {
 };
 
 struct generate_found {
+	bool is_setup; /* the command is `setup`, which stores the passwords itself */
 	struct generate_conn sentinel;
 	struct generate_tls tls;
-	bool redis_plain; /* only the Sentinels use TLS */
+	struct generate_tls redis_tls; /* the same, or empty if only the Sentinels use TLS */
 	/* The Sentinel that is queried, at an address that other hosts can reach. */
 	struct svip_host asked;
 	int own;                  /* this host's index among the nodes, or -1 */
@@ -266,7 +286,6 @@ struct generate_found {
 	struct svip_host sentinels[SVIP_SENTINELS_MAX];
 	/* Sentinels that are down for one of the masters at least. */
 	struct svip_host down[GENERATE_DOWN_MAX];
-	bool password_typed;    /* Sentinel's password was typed at the prompt */
 	bool by_name;           /* Sentinel knows a Redis by a host name */
 	const char *incomplete; /* a master with replicas that were not found, or NULL */
 	const char *learning;   /* a master whose servers Sentinel may not know yet, or NULL */
@@ -286,14 +305,45 @@ struct generate_found {
 	struct generate_reader reader[GENERATE_READERS_MAX];
 };
 
-/* Logs in to the Sentinel `asked`, and fills in `masters`. Exits if there is none. */
-void generate_find_masters(struct generate_found *, const struct given *);
 /* Finds the nodes and Sentinels of `masters`, and checks them. Closes the connection. */
 void generate_find_hosts(struct generate_found *, const struct given *);
+/* Returns the numeric address and the port of master i. */
+struct svip_host generate_locate_master(const struct generate_found *, size_t i);
+/* Returns true if a Sentinel, up or down, has this address. */
+bool generate_has_sentinel_at(const struct generate_found *, const struct svip_addr *);
+void generate_warn_of_missing_servers(const struct generate_found *);
+
+/* ---- generate_sentinel.c ---- */
+
+/* Parses the value of --sentinel, or exits. */
+struct svip_host generate_parse_sentinel(const char *text);
+/* Logs in to the Sentinel `asked`, and fills in `masters`. Exits if there is none. */
+void generate_find_masters(struct generate_found *, const struct given *);
+/* Returns the password of that login, or "". */
+const char *generate_get_sentinel_password(void);
+
+/* Sends a command and returns the reply, which the caller frees. Exits on an error or no reply. */
+#define generate_ask(c, about, ...) generate_need_answer(c, about, generate_command(c, __VA_ARGS__))
+redisReply *generate_need_answer(struct generate_conn *, const char *about, redisReply *);
 
 /* ---- generate_print.c ---- */
 
+struct generate_vip {
+	char master[SVIP_HOST_MAX];
+	const char *text; /* the address as the user has written it */
+	struct svip_addr addr;
+};
+
+/* Where svipd.conf goes. With only `out`, it is a draft that the user has to finish. */
+struct generate_target {
+	FILE *out;
+	const char *path, *key_file;
+	int n_vips;
+	const struct generate_vip *vip;
+};
+
 /* Prints svipd.conf. It sorts the nodes and Sentinels, so no index of one stays valid. */
-void generate_print_file(struct generate_found *, const struct given *);
+void generate_print_file(
+    const struct generate_target *, struct generate_found *, const struct given *);
 
 #endif

@@ -17,11 +17,13 @@
 
 enum { SILENT_MAX = 3 }; /* after this many silent masters, the rest are skipped to save time */
 
+enum { REPLY_SHOWN_MAX = 80 };
+
 /* ---- asking ---- */
 
-static enum generate_login
-ask(const struct generate_tls *tls, const struct svip_host *master, const char *user,
-    const char *password)
+enum generate_login
+generate_login_try(const struct generate_tls *tls, const struct svip_host *master, const char *user,
+    const char *password, const char **why)
 {
 	enum generate_login login = LOGIN_UNKNOWN;
 	struct generate_conn c;
@@ -35,10 +37,14 @@ ask(const struct generate_tls *tls, const struct svip_host *master, const char *
 	} else {
 		freeReplyObject(r);
 		r = generate_command(&c, "PING");
-		if (generate_is_noauth(r))
+		if (generate_is_error(r, "NOAUTH"))
 			login = password[0] != '\0' ? LOGIN_OWN : LOGIN_COMMON;
 		else if (r != NULL && r->type == REDIS_REPLY_STATUS)
 			login = LOGIN_OPEN;
+		else if (r != NULL)
+			*why = text_of("it answers \"%.*s\"", REPLY_SHOWN_MAX, r->str ?: "");
+		else
+			(void)generate_fault(&c, why);
 	}
 	freeReplyObject(r);
 	generate_close(&c);
@@ -49,10 +55,13 @@ static void
 ask_all(struct generate_logins *found, const struct given *g, const struct generate_tls *tls,
     const struct svip_host *master, int n, const char *password)
 {
+	const char *why;
+
 	*found = (struct generate_logins){ .tried = password[0] != '\0' };
 	for (int i = 0; i < n; i++) {
 		if (found->count[LOGIN_UNKNOWN] < SILENT_MAX)
-			found->master[i] = ask(tls, &master[i], g->redis_user, password);
+			found->master[i] =
+			    generate_login_try(tls, &master[i], g->redis_user, password, &why);
 		found->count[found->master[i]]++;
 	}
 }
@@ -98,26 +107,26 @@ is_for_all(const struct generate_logins *found)
 }
 
 static void
-print_keys(const char *indent, const char *user, const char *file)
+print_keys(FILE *out, const char *indent, const char *user, const char *file)
 {
-	generate_print_text(text_of("%sredis-password-file", indent), file);
+	generate_print_text(out, text_of("%sredis-password-file", indent), file);
 	if (user != NULL)
-		generate_print_text(text_of("%sredis-user", indent), user);
+		generate_print_text(out, text_of("%sredis-user", indent), user);
 	else
-		printf(
-		    "%s#redis-user = \"svipd\" # if that is the password of an ACL user\n", indent);
+		fprintf(out, "%s#redis-user = \"svipd\" # if that is the password of an ACL user\n",
+		    indent);
 }
 
 void
-generate_login_print(const struct generate_logins *found, const struct given *g)
+generate_login_print(FILE *out, const struct generate_logins *found, const struct given *g)
 {
 	int common = found->count[LOGIN_COMMON];
 
 	if (is_for_all(found) && (common > 0 || found->tried))
-		print_keys("", g->redis_user, g->redis_password_file ?: COMMON_FILE);
+		print_keys(out, "", g->redis_user, g->redis_password_file ?: COMMON_FILE);
 	else if (common == 0)
-		printf(
-		    "#redis-password-file = \"%s\" # if Redis requires a password\n", COMMON_FILE);
+		fprintf(out, "#redis-password-file = \"%s\" # if Redis requires a password\n",
+		    COMMON_FILE);
 	if (common > 0 && g->redis_password_file == NULL)
 		warnx(
 		    "Redis requires a password: put it into %s on every node (owner svipd, mode 0600)",
@@ -130,28 +139,29 @@ generate_login_print(const struct generate_logins *found, const struct given *g)
 
 void
 generate_login_print_own(
-    const struct generate_logins *found, const struct given *g, int i, const char *name)
+    FILE *out, const struct generate_logins *found, const struct given *g, int i, const char *name)
 {
 	switch (found->master[i]) {
 	case LOGIN_UNKNOWN:
-		printf(
+		fprintf(out,
 		    "\t# This master could not be asked whether it requires a password, or TLS.\n");
 		break;
 	case LOGIN_OPEN:
 		break;
 	case LOGIN_COMMON:
 		if (!is_for_all(found))
-			print_keys("\t", g->redis_user, g->redis_password_file ?: COMMON_FILE);
+			print_keys(out, "\t", g->redis_user, g->redis_password_file ?: COMMON_FILE);
 		else if (!found->tried && found->count[LOGIN_COMMON] > 1)
-			printf("\t#redis-password-file = \"" OWN_FILE
-			       "\" # if its password differs\n",
+			fprintf(out,
+			    "\t#redis-password-file = \"" OWN_FILE "\" # if its password differs\n",
 			    name);
 		break;
 	case LOGIN_OWN:
-		print_keys("\t", g->redis_user, text_of(OWN_FILE, name));
-		warnx("%s has another password: put it into " OWN_FILE
-		      " on every node (owner svipd, mode 0600)",
-		    name, name);
+		print_keys(out, "\t", g->redis_user, found->own_file[i] ?: text_of(OWN_FILE, name));
+		if (found->own_file[i] == NULL)
+			warnx("%s has another password: put it into " OWN_FILE
+			      " on every node (owner svipd, mode 0600)",
+			    name, name);
 		break;
 	}
 }

@@ -49,6 +49,20 @@ generate_read_password(const char *file, char out[SET_SECRET_MAX])
 	generate_fail(file, "has an empty first line: the password must be on the first line");
 }
 
+void
+generate_refuse_password(const char *server, const struct svip_host *host, const char *file,
+    const char *user, const char *user_option)
+{
+	generate_fail(text_host(host),
+	    text_of("%s rejects %s%s", server,
+	        file != NULL ? text_of("the password in %s", file) : "this password",
+	        user != NULL
+	            ? text_of(" for the user %s: correct the password, or %s", user, user_option)
+	            : text_of(
+	                  ": try again with the right one; if it belongs to an ACL user, add %s USER",
+	                  user_option)));
+}
+
 /* ---- the prompt: getpass(3) would take Ctrl-C for a part of the password ---- */
 
 static const int interrupts[] = { SIGINT, SIGQUIT, SIGTERM, SIGHUP };

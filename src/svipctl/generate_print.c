@@ -3,8 +3,10 @@
 #include "generate_in.h"
 
 #include <err.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "util/text.h"
 
@@ -33,69 +35,87 @@ is_routed(const struct generate_found *f)
 	return false;
 }
 
+/* Prints a comment that the user should read. Of a finished file, it is also a warning. */
+static void __attribute__((format(printf, 2, 3)))
+print_remark(const struct generate_target *to, const char *format, ...)
+{
+	char text[TEXT_MAX];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	fprintf(to->out, "# %s\n", text);
+	if (to->path != NULL)
+		generate_complain(to->path, text);
+}
+
 static void
-print_lists(struct generate_found *f)
+print_lists(const struct generate_target *to, struct generate_found *f)
 {
 	qsort(f->sentinels, (size_t)f->n_sentinels, sizeof(f->sentinels[0]), svip_host_order);
 	for (int i = 0; i < f->n_down; i++) {
 		if (svip_host_find(&f->down[i], f->sentinels, f->n_sentinels) == -1)
-			printf(
-			    "# Sentinel %s is down, and left out. Add it if it will return; otherwise run SENTINEL RESET on the others, and " GENERATE_RESET_WAIT
-			    ".\n",
+			print_remark(to,
+			    "Sentinel %s is down, and left out. Add it if it will return; otherwise run SENTINEL RESET on the others, and " GENERATE_RESET_WAIT
+			    ".",
 			    text_host(&f->down[i]));
 	}
-	printf("sentinels = {");
+	fprintf(to->out, "sentinels = {");
 	for (int i = 0; i < f->n_sentinels; i++)
-		printf("%s \"%s\"", i == 0 ? "" : ",", text_host(&f->sentinels[i]));
-	printf(" }\n");
+		fprintf(to->out, "%s \"%s\"", i == 0 ? "" : ",", text_host(&f->sentinels[i]));
+	fprintf(to->out, " }\n");
 	for (int i = 0; i < f->n_nodes; i++) {
 		if (!f->node_up[i])
-			printf(
-			    "# %s: Sentinel can't reach its Redis now. Is it still one of these hosts?\n",
+			print_remark(to,
+			    "%s: Sentinel can't reach its Redis now. Is it still one of these hosts?",
 			    text_addr(&f->node[i]));
 		if ((f->unsure >> i & 1) != 0)
-			printf(
-			    "# %s has replica-priority 0 and is not in sync, so max-data-loss may have set that. Remove it if it is only a backup or read replica.\n",
+			print_remark(to,
+			    "%s has replica-priority 0 and is not in sync, so max-data-loss may have set that. Remove it if it is only a backup or read replica.",
 			    text_addr(&f->node[i]));
 	}
 	for (int i = 0; i < f->n_readers; i++) {
 		if (svip_addr_find(&f->reader[i].addr, f->node, f->n_nodes) == -1)
-			printf(
-			    "# %s is left out: it only has a replica with replica-priority 0. Add it if that is temporary, as it is if max-data-loss has set it.\n",
+			print_remark(to,
+			    "%s is left out: it only has a replica with replica-priority 0. Add it if that is temporary, as it is if max-data-loss has set it.",
 			    text_addr(&f->reader[i].addr));
 	}
 	if (f->incomplete != NULL)
-		printf(
-		    "# Sentinel hides a replica of %s (replica-announced no), and SENTINEL INFO-CACHE did not show it. Add its host.\n",
+		print_remark(to,
+		    "Sentinel hides a replica of %s (replica-announced no), and SENTINEL INFO-CACHE did not show it. Add its host.",
 		    f->incomplete);
 	if (f->by_name)
-		printf(
-		    "# Sentinel knows these hosts by name. Each must resolve its own name to its address below, not to 127.0.1.1.\n");
+		print_remark(to,
+		    "Sentinel knows these hosts by name. Each must resolve its own name to its address below, not to 127.0.1.1.");
 	qsort(f->node, (size_t)f->n_nodes, sizeof(f->node[0]), svip_addr_order);
-	printf("nodes     = {");
+	fprintf(to->out, "nodes     = {");
 	for (int i = 0; i < f->n_nodes; i++)
-		printf("%s \"%s\"", i == 0 ? "" : ",", text_addr(&f->node[i]));
-	printf(" }\n");
+		fprintf(to->out, "%s \"%s\"", i == 0 ? "" : ",", text_addr(&f->node[i]));
+	fprintf(to->out, " }\n");
 }
 
 static void
-print_passwords(const struct generate_found *f, const struct given *g)
+print_passwords(
+    const struct generate_target *to, const struct generate_found *f, const struct given *g)
 {
-	generate_print_text("sentinel-user", g->user);
-	generate_print_text("sentinel-password-file",
-	    f->password_typed ? GENERATE_SENTINEL_FILE : g->password_file);
-	if (f->password_typed)
+	bool lacks_file = f->sentinel.logged_in && g->password_file == NULL;
+
+	generate_print_text(to->out, "sentinel-user", g->user);
+	generate_print_text(to->out, "sentinel-password-file",
+	    lacks_file ? GENERATE_SENTINEL_FILE : g->password_file);
+	if (lacks_file)
 		warnx("put Sentinel's password into %s on every node (owner svipd, mode 0600)",
 		    GENERATE_SENTINEL_FILE);
-	generate_login_print(&f->logins, g);
+	generate_login_print(to->out, &f->logins, g);
 }
 
 static void
-print_routed(const struct generate_found *f)
+print_routed(const struct generate_target *to, const struct generate_found *f)
 {
 	const char *are = f->own != -1 ? "are" : "seem to be";
 
-	printf(
+	fprintf(to->out,
 	    "# The nodes %s in different subnets, so ARP can't move the address: see NETWORKS.md.\n"
 	    "multicast = \"off\"\n"
 	    "ttl-min   = 250 # heartbeats may cross up to 5 routers\n",
@@ -106,78 +126,111 @@ print_routed(const struct generate_found *f)
 }
 
 static void
-print_tls(const struct generate_found *f, const struct given *g)
+print_tls(const struct generate_target *to, const struct generate_found *f, const struct given *g)
 {
 	if (g->ca_file == NULL)
 		return;
-	printf("tls {\n");
-	generate_print_text("\tca-file  ", g->ca_file);
-	generate_print_text("\tcert-file", g->cert_file);
-	generate_print_text("\tkey-file ", g->key_file);
+	fprintf(to->out, "tls {\n");
+	generate_print_text(to->out, "\tca-file  ", g->ca_file);
+	generate_print_text(to->out, "\tcert-file", g->cert_file);
+	generate_print_text(to->out, "\tkey-file ", g->key_file);
 	if (f->tls.name != NULL && g->server_name == NULL)
-		printf(
+		fprintf(to->out,
 		    "\t# The certificates are not for the servers' addresses, but all match this name.\n");
-	generate_print_text("\tserver-name", f->tls.name);
-	if (f->redis_plain)
-		printf("\twith      = \"sentinel\" # Redis does not use TLS\n");
-	printf("}\n");
+	generate_print_text(to->out, "\tserver-name", f->tls.name);
+	if (f->redis_tls.ca_file == NULL)
+		fprintf(to->out, "\twith      = \"sentinel\" # Redis does not use TLS\n");
+	fprintf(to->out, "}\n");
 }
 
 static void
-print_instance(const struct generate_found *f, const struct given *g, int i, bool routed)
+print_addresses(const struct generate_target *to, const char *master, bool routed)
+{
+	int n = 0;
+
+	if (to->n_vips == 0) {
+		fprintf(to->out, "\taddress   = { \"CHANGE-ME\" } # the virtual address: %s\n",
+		    routed ? "one that the network routes to its holder"
+		           : "an unused one in the interface's subnet");
+		return;
+	}
+	fprintf(to->out, "\taddress   = {");
+	for (const struct generate_vip *v = to->vip; v < to->vip + to->n_vips; v++) {
+		if (strcmp(v->master, master) == 0)
+			fprintf(to->out, "%s \"%s\"", n++ == 0 ? "" : ",", v->text);
+	}
+	fprintf(to->out, " }\n");
+}
+
+static void
+print_instance(const struct generate_target *to, const struct generate_found *f,
+    const struct given *g, int i, bool routed)
 {
 	const redisReply *master = f->masters.master[i];
 	const char *interface = f->own != -1 ? f->interface : NULL;
 	const char *name = generate_field(master, "name"), *port = generate_field(master, "port"),
 	           *quorum = generate_field(master, "quorum");
 
-	printf("\n# Now at %s, port %s; down after %s ms, quorum %s.\n",
+	fprintf(to->out, "\n# Now at %s, port %s; down after %s ms, quorum %s.\n",
 	    generate_field(master, "ip"), port, generate_field(master, "down-after-milliseconds"),
 	    quorum);
 	if (strtol(generate_field(master, "down-after-milliseconds"), NULL, 10) <
-	    TOLERATED_DOWN_AFTER_MS)
-		printf(
-		    "# With so short a timeout svipd leaves some failovers to Sentinel, which can take longer.\n"
-		    "# Better, on every Sentinel: SENTINEL SET %s down-after-milliseconds %d\n",
-		    name, ADVISED_DOWN_AFTER_MS);
-	printf("vip \"%s\" {\n\tinterface = \"%s\"%s\n", name,
+	    TOLERATED_DOWN_AFTER_MS) {
+		print_remark(to,
+		    "With so short a timeout svipd leaves some failovers to Sentinel, which can take longer.");
+		print_remark(to,
+		    "Better, on every Sentinel: SENTINEL SET %s down-after-milliseconds %d", name,
+		    ADVISED_DOWN_AFTER_MS);
+	}
+	fprintf(to->out, "vip \"%s\" {\n\tinterface = \"%s\"%s\n", name,
 	    interface == NULL ? "eth0" : interface,
 	    interface == NULL ? " # a guess: this host is not a node" : "");
-	printf("\taddress   = { \"CHANGE-ME\" } # the virtual address: %s\n",
-	    routed ? "one that the network routes to its holder"
-	           : "an unused one in the interface's subnet");
+	print_addresses(to, name, routed);
 	if (strtol(port, NULL, 10) != REDIS_PORT)
-		printf("\tredis     = \"%s\"\n", port);
-	generate_login_print_own(&f->logins, g, i, name);
-	printf("}\n");
+		fprintf(to->out, "\tredis     = \"%s\"\n", port);
+	generate_login_print_own(to->out, &f->logins, g, i, name);
+	fprintf(to->out, "}\n");
 }
 
 void
-generate_print_file(struct generate_found *f, const struct given *g)
+generate_print_file(
+    const struct generate_target *to, struct generate_found *f, const struct given *g)
 {
 	/* Call this before print_lists() sorts the nodes, which makes the index f->own invalid. */
 	bool routed = is_routed(f);
 
-	printf(
-	    "# /etc/svipd/svipd.conf, generated from the Sentinel at %s.\n"
-	    "# Review it, fill in the addresses, check it with svipd -t, and copy it to every node. svipd.conf(5) describes every key.\n",
-	    text_host(&f->asked));
-	printf("cluster   = \"%s\" # a unique name for this cluster\n",
+	if (to->path != NULL)
+		fprintf(to->out,
+		    "# Written by svipctl setup, from the Sentinel at %s.\n# svipd.conf(5) describes every key.\n",
+		    text_host(&f->asked));
+	else
+		fprintf(to->out,
+		    "# /etc/svipd/svipd.conf, generated from the Sentinel at %s.\n"
+		    "# Review it, fill in the addresses, check it with svipd -t, and copy it to every node. svipd.conf(5) describes every key.\n",
+		    text_host(&f->asked));
+	fprintf(to->out, "cluster   = \"%s\" # a unique name for this cluster\n",
 	    generate_field(f->masters.master[0], "name"));
-	print_lists(f);
+	print_lists(to, f);
 	if (routed)
-		print_routed(f);
-	printf(
-	    "key-file  = \"/etc/svipd/key\" # svipctl keygen /etc/svipd/key, once; chown it to svipd, and copy it to every node\n");
-	printf("auto-failover = \"on\" # do not wait for Sentinel's down-after-milliseconds\n");
-	printf(
-	    "#fence = \"nftables\" # recommended if all nodes have nftables; a later change needs a restart of each\n");
-	printf(
+		print_routed(to, f);
+	if (to->key_file != NULL)
+		generate_print_text(to->out, "key-file ", to->key_file);
+	else
+		fprintf(to->out,
+		    "key-file  = \"/etc/svipd/key\" # svipctl keygen /etc/svipd/key, once; chown it to svipd, and copy it to every node\n");
+	fprintf(to->out,
+	    "auto-failover = \"on\" # do not wait for Sentinel's down-after-milliseconds\n");
+	if (g->fence != NULL)
+		generate_print_text(to->out, "fence", g->fence);
+	else
+		fprintf(to->out,
+		    "#fence = \"nftables\" # recommended if all nodes have nftables; a later change needs a restart of each\n");
+	fprintf(to->out,
 	    "#max-data-loss = \"10s\" # rather stay down than promote a replica that lacks more; not for a cache\n");
-	printf(
+	fprintf(to->out,
 	    "#expedite-failover = \"20s\" # rather wait for a master that restarts than promote a replica at once\n");
-	print_passwords(f, g);
-	print_tls(f, g);
+	print_passwords(to, f, g);
+	print_tls(to, f, g);
 	for (size_t i = 0; i < f->masters.n; i++)
-		print_instance(f, g, (int)i, routed);
+		print_instance(to, f, g, (int)i, routed);
 }

@@ -10,19 +10,28 @@
 #include <string.h>
 #include <unistd.h>
 
-#include <svip/types.h>
+void
+keygen_make_line(char line[KEYGEN_LINE_LEN])
+{
+	uint8_t key[SVIP_KEY_LEN];
+
+	if (sodium_init() == -1)
+		errx(FAILED, "libsodium can't be initialised");
+	randombytes_buf(key, sizeof(key));
+	sodium_bin2hex(line, KEYGEN_LINE_LEN, key, sizeof(key));
+	line[KEYGEN_LINE_LEN - 1] = '\n';
+	sodium_memzero(key, sizeof(key));
+}
 
 int
 keygen(const struct given *g)
 {
 	const char *path = g->n > 0 ? g->arg[0] : NULL;
-	uint8_t key[SVIP_KEY_LEN];
-	char text[2 * SVIP_KEY_LEN + 1];
+	char text[KEYGEN_LINE_LEN];
 	int fd = STDOUT_FILENO;
 	bool written;
 
-	if (sodium_init() == -1)
-		errx(FAILED, "libsodium can't be initialised");
+	keygen_make_line(text);
 	if (path != NULL)
 		fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (fd == -1) {
@@ -31,14 +40,10 @@ keygen(const struct given *g)
 		                    : strerror(errno));
 		return FAILED;
 	}
-	randombytes_buf(key, sizeof(key));
-	sodium_bin2hex(text, sizeof(text), key, sizeof(key));
-	text[sizeof(text) - 1] = '\n';
 	/* A short write sets no errno, so preset the error to report. */
 	errno = ENOSPC;
 	/* Use write(), because stdio would keep a copy of the key in its buffer. */
 	written = write(fd, text, sizeof(text)) == sizeof(text);
-	sodium_memzero(key, sizeof(key));
 	sodium_memzero(text, sizeof(text));
 	if (written && (path == NULL || fsync(fd) == 0))
 		return DONE;

@@ -27,7 +27,8 @@ enum { SCHEMA = 1, RELOAD_LIMIT_S = 30, HINT_LIMIT_S = 1, HELP_INDENT = 30 };
 
 #define SOCKET_PATH "/run/svipd/svipd.sock"
 
-static struct given given = { .socket = SOCKET_PATH };
+static const char *vips[GIVEN_VIPS_MAX];
+static struct given given = { .socket = SOCKET_PATH, .vip = vips };
 
 struct entry {
 	/* The command's name, which is one word or two, and its arguments and help text. */
@@ -152,14 +153,21 @@ static const struct option_help {
 	{ "      --now", "handover", "do not wait for a shorter write pause" },
 	{ "      --absent-ok NODE", "config apply|config rollback",
 	    "this node may be unreachable" },
-	{ "      --sentinel HOST:PORT", "config generate", "the Sentinel to query" },
-	{ "      --sentinel-user USER, --sentinel-password-file FILE", "config generate",
+	{ "      --sentinel HOST:PORT", "config generate|setup", "the Sentinel to query" },
+	{ "      --sentinel-user USER, --sentinel-password-file FILE", "config generate|setup",
 	    "if it requires a password" },
-	{ "      --cacert FILE, --cert FILE, --key FILE", "config generate",
+	{ "      --cacert FILE, --cert FILE, --key FILE", "config generate|setup",
 	    "if it uses TLS, as for redis-cli or valkey-cli" },
-	{ "      --server-name NAME", "config generate", "the name in the servers' certificates" },
-	{ "      --redis-user USER, --redis-password-file FILE", "config generate",
-	    "to find out which masters accept this password" },
+	{ "      --server-name NAME", "config generate|setup",
+	    "the name in the servers' certificates" },
+	{ "      --redis-user USER, --redis-password-file FILE", "config generate|setup",
+	    "the login to try on every master" },
+	{ "      --vip ADDRESS", "setup",
+	    "the virtual address; with several masters, repeat the option with NAME=ADDRESS" },
+	{ "      --fence MODE", "setup",
+	    "nftables (recommended if all hosts have it), auto, required or lifetime" },
+	{ "      --dir DIRECTORY", "setup",
+	    "where to write, instead of the configuration directory" },
 };
 
 enum { OPTIONS = sizeof(option_help) / sizeof(option_help[0]) };
@@ -280,12 +288,20 @@ first_command(int n, char **word)
 	return NULL;
 }
 
+/* Returns the options that a command requires, for its usage line. */
+static const char *
+name_required_options(const struct entry *c)
+{
+	if (c->run == setup_host)
+		return " --sentinel HOST:PORT --vip [NAME=]ADDRESS";
+	return c->run == config_generate ? " --sentinel HOST:PORT" : "";
+}
+
 static int
 misused(const struct entry *c)
 {
-	fprintf(stderr, "usage: svipctl %s%s%s\n", c->usage.name,
-	    c->usage.arguments[0] != '\0' ? " " : "",
-	    c->run == config_generate ? " --sentinel HOST:PORT" : c->usage.arguments);
+	fprintf(stderr, "usage: svipctl %s%s%s%s\n", c->usage.name,
+	    c->usage.arguments[0] != '\0' ? " " : "", c->usage.arguments, name_required_options(c));
 	return usage_status(c);
 }
 
@@ -327,7 +343,8 @@ run(const struct entry *c, int n, char **arg)
 	if (n < c->usage.args_min || n > c->usage.args_max ||
 	    (strchr(c->usage.arguments, '|') != NULL &&
 	        !ctl_request_choice(c->usage.arguments, arg[0])) ||
-	    (c->run == config_generate && given.sentinel == NULL))
+	    (c->run == config_generate && given.sentinel == NULL) ||
+	    (c->run == setup_host && (given.sentinel == NULL || given.n_vips == 0)))
 		return misused(c);
 	if (given.cluster && c->usage.who != CTL_NODES)
 		errx(usage_status(c), "--cluster is for status, why and history");
@@ -336,6 +353,8 @@ run(const struct entry *c, int n, char **arg)
 		    given.all     ? "all"
 		    : given.force ? "force"
 		                  : "to");
+	if ((given.n_vips > 0 || given.fence != NULL || given.dir != NULL) && c->run != setup_host)
+		errx(usage_status(c), "--vip, --fence and --dir are for setup");
 	if (given.verbose && c->show != show_moves)
 		errx(usage_status(c), "-v is for history");
 	if (given.must_run && c->run != health)
@@ -397,6 +416,9 @@ start(int argc, char **argv)
 		SERVER_NAME,
 		REDIS_USER,
 		REDIS_PASSWORD,
+		VIP,
+		FENCE,
+		DIRECTORY,
 		TO,
 		ABSENT
 	};
@@ -411,6 +433,8 @@ start(int argc, char **argv)
 		[SERVER_NAME] = &given.server_name,
 		[REDIS_USER] = &given.redis_user,
 		[REDIS_PASSWORD] = &given.redis_password_file,
+		[FENCE] = &given.fence,
+		[DIRECTORY] = &given.dir,
 		[TO] = &given.to,
 	};
 	static const struct option options[] = {
@@ -425,6 +449,9 @@ start(int argc, char **argv)
 		{ "server-name", required_argument, NULL, SERVER_NAME },
 		{ "redis-user", required_argument, NULL, REDIS_USER },
 		{ "redis-password-file", required_argument, NULL, REDIS_PASSWORD },
+		{ "vip", required_argument, NULL, VIP },
+		{ "fence", required_argument, NULL, FENCE },
+		{ "dir", required_argument, NULL, DIRECTORY },
 		{ "absent-ok", required_argument, NULL, ABSENT },
 		{ "cluster", no_argument, &given.cluster, true },
 		{ "now", no_argument, &given.now, true },
@@ -434,6 +461,9 @@ start(int argc, char **argv)
 		{ "must-run", no_argument, &given.must_run, true },
 		{ "version", no_argument, NULL, 'V' },
 		{ "help", no_argument, NULL, 'h' },
+		/* Scripts may use these abbreviations, which --fence and --vip would make ambiguous. */
+		{ .name = "f", .flag = &given.force, .val = true },
+		{ .name = "v", .val = 'V' },
 		{ NULL, 0, NULL, 0 },
 	};
 	/* The program name for error messages, also when run as client-reconfig. */
@@ -465,6 +495,11 @@ start(int argc, char **argv)
 			if (given.n_absent == ABSENT_MAX)
 				errx(USAGE, "--absent-ok: at most %d nodes", ABSENT_MAX);
 			given.absent[given.n_absent++] = optarg;
+			break;
+		case VIP:
+			if (given.n_vips == GIVEN_VIPS_MAX)
+				errx(USAGE, "--vip: at most %d addresses", GIVEN_VIPS_MAX);
+			vips[given.n_vips++] = optarg;
 			break;
 		case 'V':
 			if (wrong)

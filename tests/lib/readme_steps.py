@@ -8,9 +8,9 @@ import select
 import shutil
 import subprocess
 
-from cluster import REPO
+from cluster import REPO, Cluster
 from netns import eventually
-from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, add_missing_libraries, built, write
+from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, Server, add_missing_libraries, built, write
 
 SSH = '#!/bin/sh\nhost=$1; shift; echo "$* <input" >"/root/$host.command"; cat >"/root/$host.input"\n'  # the test delivers these
 PASSWORDS = {"Redis": REDIS_PASSWORD, "Sentinel": SENTINEL_PASSWORD}
@@ -54,25 +54,41 @@ def at_a_terminal(host, block, *prompts, passwords=PASSWORDS, status=0):
             os.close(its)
 
 
-def follow_the_readme(c, hosts, package, passwords=PASSWORDS):
-    """Steps 1 to 5; returns the command of step 6. `package` is a file, or a pattern in the build directory."""
-    block = re.search(r"^```\n(# 1\. on every host.*?)^```", (REPO / "README.md").read_text(), re.S | re.M)[1]
-    install, generate, copy, start, look, handover = re.split(r"^# \d\. .*\n", here(block), flags=re.M)[1:]
-    first = hosts["h1"]
+def read_steps() -> list[str]:
+    """Returns the six steps of the README, with the addresses of the test hosts."""
+    readme = (REPO / "README.md").read_text()
+    block = re.search(r"^```\n(# 1\. on every host.*?)^```", readme, re.S | re.M)[1]
+    return re.split(r"^# \d\. .*\n", here(block), flags=re.M)[1:]
+
+
+def install_package(hosts: dict[str, Server], package: str | os.PathLike) -> None:
+    """Step 1. `package` is a file, or a pattern in the build directory."""
     for host in hosts.values():
         shutil.copy(built(package) if isinstance(package, str) else package, host.path("/root"))
-        host.sh(install)
+        at_a_terminal(host, read_steps()[0])
         host.sh("cd /usr/share/doc/svipd; ls alerts.yml grafana.json svip.lua RUNBOOK.md /etc/needrestart/conf.d/svipd.conf")
-    shown = at_a_terminal(first, generate, "Sentinel", "Redis", "Sentinel", passwords=passwords)
-    assert "Password of Redis: \r\nPassword of Sentinel: \r\n" in shown
+
+
+def copy_to_others(c: Cluster, hosts: dict[str, Server], step: str) -> None:
+    """Pastes a step on h1, and delivers what it sends with ssh to h2 and h3."""
+    first = hosts["h1"]
     write(first.path("/usr/local/bin/ssh"), SSH, mode=0o755)
-    first.sh(copy)
+    at_a_terminal(first, step)
     for name in ("h2", "h3"):
         shutil.copy(first.path(f"/root/{c.address(name)}.input"), hosts[name].path("/root/input"))
         hosts[name].sh(first.path(f"/root/{c.address(name)}.command").read_text())
+
+
+def follow_the_readme(c, hosts, package, passwords=PASSWORDS):
+    """Steps 1 to 5; returns the command of step 6. `package` is as for install_package()."""
+    _, setup, copy, start, look, handover = read_steps()
+    install_package(hosts, package)
+    prompts = [server for server in ("Sentinel", "Redis") if server in passwords]
+    at_a_terminal(hosts["h1"], setup, *prompts, passwords=passwords)
+    copy_to_others(c, hosts, copy)
     for host in hosts.values():
-        host.sh(start)
-    hosts["h2"].sh(look)
+        at_a_terminal(host, start)
+    at_a_terminal(hosts["h2"], f"(set -e\n{look})")
     return handover
 
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from cluster import Instance, program
-from netns import eventually
+from netns import eventually, inside
 from preload import no_asan, preload
 
 pytestmark = no_asan
@@ -70,6 +70,24 @@ def test_config_generate_wipes_the_password(svipctl, tmp_path, user):
             assert lines.readline(), "the next command"
             client.sendall(b"-ERR that is all\r\n")
             assert (password[48:] in memory_at_exit(process)) is False
+
+
+@pytest.mark.ci
+def test_setup_wipes_the_passwords_and_the_key(svipctl, make_cluster, tmp_path):
+    c = make_cluster(hosts=1, start=False, probe=False)
+    c.start(svipd=False)
+    options = []
+    for server, port in ("redis", 6379), ("sentinel", 26379):
+        password = secrets.token_hex(48)
+        options += [f"--{server}-password-file", str(c.write_key(password, name=server))]
+        with c.redis("h1", port) as link:
+            link.call("ACL", "SETUSER", "default", f">{password}")
+    with inside(c.hosts["h1"].ns):
+        process = svipctl("setup", "--sentinel", c.address("h1"), "--vip", c.all_vips()[0],
+                          "--dir", str(tmp_path), *options)
+    memory = memory_at_exit(process)
+    assert not [name for name in ("key", "redis.password", "sentinel.password")
+                if (tmp_path / name).read_bytes()[32:64] in memory]
 
 
 def family_of(pid):

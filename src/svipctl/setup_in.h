@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * What the files of `setup` share. The code of `config generate` finds the cluster and prints
+ * svipd.conf. Every function here exits on an error, and leaves no new file then.
+ *
+ *   setup         the command
+ *   setup_report  prints what was found and written, and the remaining steps
+ *   setup_vips    which master gets which address
+ *   setup_login   asks for the passwords of Redis, and tries them
+ *   setup_owner   gives the files to svipd's user
+ *   setup_files   collects the files in memory, and then writes all or none
+ */
+#ifndef SVIPCTL_SETUP_IN_H
+#define SVIPCTL_SETUP_IN_H
+
+#include "generate_in.h"
+
+/* Where svipd looks without -f. */
+#define DEFAULT_DIRECTORY "/etc/svipd"
+/* Where the init scripts look. The build sets it, as it depends on the options of ./configure. */
+#ifndef SERVICE_DIRECTORY
+#define SERVICE_DIRECTORY DEFAULT_DIRECTORY
+#endif
+
+/* ---- setup_files.c ---- */
+
+/* svipd.conf, the key, Sentinel's password, and one password for each master. */
+enum { SETUP_FILES_MAX = 3 + SVIP_INSTANCES_MAX };
+
+struct setup_file {
+	char path[SET_PATH_MAX];
+	const char *name; /* the last part of `path` */
+	char *content;
+	size_t size;
+	mode_t mode;
+	bool is_kept; /* the user has put it there, so it is not written */
+};
+
+struct setup_files {
+	char directory[SET_PATH_MAX];
+	bool is_new_directory;
+	int n;
+	struct setup_file file[SETUP_FILES_MAX];
+};
+
+/* Chooses the directory. It must be writable, and have neither a configuration nor a key. */
+void setup_files_begin(struct setup_files *, const char *directory);
+/* Adds an empty file with mode 0600. */
+struct setup_file *setup_files_add(struct setup_files *, const char *name);
+/* Adds a password's file, and returns its path. `source` is the user's file, or NULL. */
+const char *setup_files_add_password(
+    struct setup_files *, const char *name, const char *password, const char *source);
+/* Adds a new key, and returns its path. */
+const char *setup_files_add_key(struct setup_files *);
+/* Creates the directory if needed, and writes the files in the order in which they were added. */
+void setup_files_write(struct setup_files *);
+/* Wipes and frees the contents. */
+void setup_files_wipe(struct setup_files *);
+
+/* ---- setup_owner.c ---- */
+
+/*
+ * Gives the files, and a new directory, to the user svipd. It only warns if it can't, or if that
+ * user lacks access to an existing directory or a TLS file.
+ */
+void setup_owner_change(const struct setup_files *, const struct given *);
+
+/* ---- setup_login.c ---- */
+
+/*
+ * Finds the password of each master, adds a file for each different one, and fills in `logins`.
+ * Returns the path of the first such file, or NULL if no master has a password.
+ */
+const char *setup_login_find(struct generate_found *, const struct given *, struct setup_files *);
+
+/* ---- setup_vips.c ---- */
+
+struct setup_vips {
+	int n;
+	struct generate_vip vip[GIVEN_VIPS_MAX];
+	struct generate_masters left_out;
+};
+
+/* Parses the options --vip, and checks what needs no server. */
+void setup_vips_parse(struct setup_vips *, const struct given *);
+/* Finds the master of each address, and moves the masters without one to `left_out`. */
+void setup_vips_assign(struct setup_vips *, struct generate_masters *);
+/* Refuses the hosts' own addresses. */
+void setup_vips_check(const struct setup_vips *, const struct generate_found *);
+
+/* ---- setup_report.c ---- */
+
+void setup_report_print(const struct generate_found *, const struct given *,
+    const struct setup_vips *, const struct setup_files *);
+
+#endif

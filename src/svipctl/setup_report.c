@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Prints what `setup` has found and written, and the remaining steps. Every line of a step must be
+ * a comment or a command, so that the user can paste it.
+ */
+#include "setup_in.h"
+
+#include <string.h>
+
+#include "util/text.h"
+
+static void
+print_note(const char *text)
+{
+	out_wrap(out_stdout(), OUT_WARN, "note: ", text);
+}
+
+static void
+print_cluster(const struct generate_found *f, const struct setup_vips *vips)
+{
+	printf("Found:\n");
+	for (size_t i = 0; i < f->masters.n; i++) {
+		const redisReply *master = f->masters.master[i];
+
+		printf("  master     %s at %s, port %s, with the VIP",
+		    generate_field(master, "name"), generate_field(master, "ip"),
+		    generate_field(master, "port"));
+		for (const struct generate_vip *v = vips->vip; v < vips->vip + vips->n; v++) {
+			if (strcmp(v->master, generate_field(master, "name")) == 0)
+				printf(" %s", v->text);
+		}
+		putchar('\n');
+	}
+	printf("  nodes     ");
+	for (int i = 0; i < f->n_nodes; i++)
+		printf(" %s", text_addr(&f->node[i]));
+	printf("\n  Sentinels ");
+	for (int i = 0; i < f->n_sentinels; i++)
+		printf(" %s", text_host(&f->sentinels[i]));
+	printf("\n  interface  %s\n",
+	    f->own != -1 ? f->interface : "eth0, which is a guess, because this host is not a node");
+}
+
+static void
+print_files(const struct setup_files *files)
+{
+	printf("Wrote:\n");
+	for (int i = files->n - 1; i >= 0; i--) {
+		if (!files->file[i].is_kept)
+			printf("  %s\n", files->file[i].path);
+	}
+	for (int i = 0; i < files->n; i++) {
+		if (files->file[i].is_kept)
+			print_note(text_of(
+			    "%s was there already, and svipd will use it.", files->file[i].path));
+	}
+}
+
+/* Returns true if ARP can't bring the address to any node, as far as their netmask is known. */
+static bool
+is_outside_subnets(const struct generate_found *f, const struct svip_addr *a)
+{
+	for (int i = 0; i < f->n_nodes && a->family == f->mask.family; i++) {
+		if (svip_addr_beside(a, &f->node[i], &f->mask))
+			return false;
+	}
+	return a->family == f->mask.family;
+}
+
+static void
+print_notes(const struct generate_found *f, const struct given *g, const struct setup_vips *vips)
+{
+	for (size_t i = 0; i < vips->left_out.n; i++)
+		print_note(text_of("The master %s is left out, because no --vip names it.",
+		    generate_field(vips->left_out.master[i], "name")));
+	for (const struct generate_vip *v = vips->vip; v < vips->vip + vips->n; v++) {
+		if (generate_is_local(&v->addr))
+			print_note(text_of(
+			    "This host has %s already. svipd will remove it whenever the master is elsewhere.",
+			    v->text));
+		if (is_outside_subnets(f, &v->addr))
+			print_note(text_of(
+			    "%s is not in the subnet of the nodes' addresses. Check the address and its interface in svipd.conf, and see NETWORKS.md.",
+			    v->text));
+	}
+	if (g->ca_file != NULL)
+		print_note(
+		    "The steps below do not copy the TLS files. Each node needs its own at the same paths.");
+}
+
+/* Returns the option with which svipd finds the file. */
+static const char *
+format_file_option(const struct setup_files *files)
+{
+	if (strcmp(files->directory, DEFAULT_DIRECTORY) == 0)
+		return "";
+	return text_of(" -f %s", text_shell(text_of("%s/svipd.conf", files->directory)));
+}
+
+/* It names each file, because the directory may also have this host's certificate. */
+static void
+print_copy_step(const struct generate_found *f, const struct setup_files *files)
+{
+	const char *directory;
+
+	if (f->n_nodes == 1 && f->own != -1) {
+		printf("# on this host: check the files\nsvipd -t%s\n", format_file_option(files));
+		return;
+	}
+	printf("# on this host: check the files, and copy them to the other nodes with ssh\n");
+	printf("svipd -t%s && (for host in", format_file_option(files));
+	for (int i = 0; i < f->n_nodes; i++) {
+		if (!generate_is_local(&f->node[i]))
+			printf(" %s", text_addr(&f->node[i]));
+	}
+	directory = text_shell(files->directory);
+	printf("; do\n  tar -C %s --no-recursion -c .", directory);
+	for (int i = files->n - 1; i >= 0; i--)
+		printf(" %s", files->file[i].name);
+	printf(" |\n  ssh $host %s ||\n",
+	    text_shell(text_of("mkdir -p %s && tar -C %s -xp", directory, directory)));
+	printf("  { echo \"not copied to $host\"; exit 1; }\ndone)\n");
+}
+
+static void
+print_steps(const struct generate_found *f, const struct setup_files *files)
+{
+	printf("\nIf keepalived or a script manages the VIP today, stop here, and begin with the\n"
+	       "dry run in MIGRATE.md. Otherwise paste these steps as root, one at a time.\n\n");
+	print_copy_step(f, files);
+	if (strcmp(files->directory, SERVICE_DIRECTORY) == 0)
+		printf("\n# on every node\nservice svipd start\n");
+	else
+		printf(
+		    "\n# on every node: start svipd by hand, because the service reads %s\nsvipd%s\n",
+		    SERVICE_DIRECTORY, format_file_option(files));
+	if (f->n_nodes == 1)
+		return;
+	printf("\n# on any node: wait until a failover would work, and show the hosts\n"
+	       "svipctl wait-ready\nsvipctl members\n"
+	       "\n# on any node: move the master and the VIP to another host\n"
+	       "svipctl wait-ready && svipctl handover %s\n",
+	    generate_field(f->masters.master[0], "name"));
+}
+
+void
+setup_report_print(const struct generate_found *f, const struct given *g,
+    const struct setup_vips *vips, const struct setup_files *files)
+{
+	print_cluster(f, vips);
+	print_files(files);
+	print_notes(f, g, vips);
+	print_steps(f, files);
+}

@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Reads the options --vip of `setup`, and gives each address to its master. Must refuse a host's
+ * own address, which svipd would remove, but not a VIP that keepalived still manages.
+ */
+#include "setup_in.h"
+
+#include <ifaddrs.h>
+#include <string.h>
+
+#include "util/host_address.h"
+#include "util/text.h"
+
+static void __attribute__((noreturn)) refuse_address(const struct generate_vip *v, const char *why)
+{
+	generate_fail(text_of("--vip %s", v->text),
+	    text_of("%s; give each master an unused address of its own", why));
+}
+
+/* ---- the options ---- */
+
+static void
+parse_vip(struct generate_vip *v, const char *option)
+{
+	const char *equals = strchr(option, '='), *why;
+
+	v->text = equals != NULL ? equals + 1 : option;
+	if (equals != NULL)
+		snprintf(v->master, sizeof(v->master), "%.*s", (int)(equals - option), option);
+	if (equals == option || !svip_addr_parse(v->text, &v->addr))
+		generate_fail(text_of("--vip \"%s\"", option),
+		    "is not an IP address: write one address without a port, as in --vip 10.0.0.50 or --vip mymaster=fd00::50");
+	why = host_address_check_vip(&v->addr);
+	if (why != NULL)
+		refuse_address(v, why);
+}
+
+void
+setup_vips_parse(struct setup_vips *all, const struct given *g)
+{
+	all->n = g->n_vips;
+	for (int i = 0; i < all->n; i++) {
+		parse_vip(&all->vip[i], g->vip[i]);
+		for (int k = 0; k < i; k++) {
+			if (svip_addr_same(&all->vip[k].addr, &all->vip[i].addr))
+				refuse_address(
+				    &all->vip[i], text_of("is given twice, as %s and as %s",
+				                      g->vip[k], g->vip[i]));
+		}
+	}
+}
+
+/* ---- the masters ---- */
+
+static const char *
+list_masters(const struct generate_masters *masters)
+{
+	static char list[TEXT_MAX / 2];
+	const char *text = "";
+
+	for (size_t i = 0; i < masters->n; i++)
+		text = text_of(
+		    "%s%s%s", text, i > 0 ? ", " : "", generate_field(masters->master[i], "name"));
+	text_fit(list, sizeof(list), text);
+	return list;
+}
+
+/* Checks the name in an option, or fills in that of the only master. */
+static void
+find_master(struct generate_vip *v, const struct generate_masters *masters)
+{
+	const char *names;
+
+	if (v->master[0] == '\0' && masters->n == 1)
+		text_fit(v->master, sizeof(v->master), generate_field(masters->master[0], "name"));
+	for (size_t i = 0; i < masters->n; i++) {
+		if (strcmp(v->master, generate_field(masters->master[i], "name")) == 0)
+			return;
+	}
+	names = list_masters(masters);
+	if (v->master[0] == '\0')
+		generate_fail(text_of("--vip %s", v->text),
+		    text_of(
+		        "Sentinel monitors several masters, so write --vip NAME=%s, with one of these names: %s",
+		        v->text, names));
+	generate_fail(text_of("--vip %s=%s", v->master, v->text),
+	    text_of(
+	        "Sentinel has no master \"%s\" that svipd could follow, so use one of these names: %s",
+	        v->master, names));
+}
+
+void
+setup_vips_assign(struct setup_vips *all, struct generate_masters *masters)
+{
+	size_t kept = 0;
+
+	for (int k = 0; k < all->n; k++)
+		find_master(&all->vip[k], masters);
+	for (size_t i = 0; i < masters->n; i++) {
+		const char *name = generate_field(masters->master[i], "name");
+		int n = 0;
+
+		for (int k = 0; k < all->n; k++)
+			n += strcmp(all->vip[k].master, name) == 0;
+		if (n > SVIP_ADDRESSES_MAX)
+			generate_fail(name, text_of("has %d addresses: give a master at most %d", n,
+			                        SVIP_ADDRESSES_MAX));
+		if (n > 0)
+			masters->master[kept++] = masters->master[i];
+		else
+			all->left_out.master[all->left_out.n++] = masters->master[i];
+	}
+	masters->n = kept;
+}
+
+/* ---- the hosts ---- */
+
+static bool
+has_redis_at(const struct generate_found *f, const struct svip_addr *a)
+{
+	for (int i = 0; i < f->n_readers; i++) {
+		if (svip_addr_same(a, &f->reader[i].addr))
+			return true;
+	}
+	return svip_addr_find(a, f->node, f->n_nodes) != -1;
+}
+
+static uint8_t
+count_prefix_bits(const struct svip_addr *mask)
+{
+	int bits = 0;
+
+	for (size_t i = 0; i < svip_addr_len(mask); i++)
+		bits += __builtin_popcount(mask->bytes[i]);
+	return (uint8_t)bits;
+}
+
+/*
+ * Checks an address against the subnets of this host. The host's only address in a subnet is its
+ * own. A second one there, or one without a subnet (/32), may be the VIP of another program.
+ */
+static void
+check_subnets(const struct generate_vip *v, const struct ifaddrs *list)
+{
+	const char *interface = NULL;
+	bool has_another = false;
+
+	for (const struct ifaddrs *a = list; a != NULL; a = a->ifa_next) {
+		struct svip_addr own, mask, in_subnet = v->addr;
+
+		if (a->ifa_addr == NULL || a->ifa_netmask == NULL ||
+		    !svip_addr_from(a->ifa_addr, &own) || !svip_addr_from(a->ifa_netmask, &mask) ||
+		    !svip_addr_beside(&v->addr, &own, &mask))
+			continue;
+		in_subnet.prefix = count_prefix_bits(&mask);
+		if (in_subnet.prefix > 0 && host_address_check_vip(&in_subnet) != NULL)
+			refuse_address(v, host_address_check_vip(&in_subnet));
+		if (!svip_addr_same(&v->addr, &own))
+			has_another = true;
+		else if (in_subnet.prefix < 8 * svip_addr_len(&own))
+			interface = a->ifa_name;
+	}
+	if (interface != NULL && !has_another)
+		generate_fail(text_of("--vip %s", v->text),
+		    text_of(
+		        "is this host's own address on %s: choose an unused one; if it is the VIP of another program, run setup on a host that does not have it",
+		        interface));
+}
+
+void
+setup_vips_check(const struct setup_vips *all, const struct generate_found *f)
+{
+	struct ifaddrs *list;
+
+	if (getifaddrs(&list) == -1)
+		list = NULL;
+	for (const struct generate_vip *v = all->vip; v < all->vip + all->n; v++) {
+		if (has_redis_at(f, &v->addr))
+			refuse_address(
+			    v, "is a host's own address, because Sentinel knows a Redis there");
+		if (generate_has_sentinel_at(f, &v->addr))
+			refuse_address(v, "is a host's own address, because a Sentinel has it");
+		check_subnets(v, list);
+	}
+	if (list != NULL)
+		freeifaddrs(list);
+}

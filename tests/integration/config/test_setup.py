@@ -1,0 +1,305 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""svipctl setup: the files that it writes, the passwords that it asks for, and bad input."""
+
+import os
+import re
+import shlex
+import shutil
+import signal
+import stat
+import subprocess
+
+import netns
+import pytest
+from cluster import REPO, SENTINEL_PORT, Instance, program
+from setups import UID, VIP, Setup, list_settings
+
+pytestmark = pytest.mark.root
+THREE = [Instance(name, 6379 + i, (f"10.77.0.{50 + i}",))
+         for i, name in enumerate(["cache", "jobs", "users"])]
+THREE_VIPS = [word for i in THREE for word in ("--vip", f"{i.name}={i.vips[0]}")]
+
+
+def start_servers(make_cluster, has_user=True, **options):
+    c = make_cluster(start=False, probe=False, down_after=30000, **options)
+    c.start(svipd=False)
+    c.wait_sentinels()
+    return c, Setup(c, has_user=has_user)
+
+
+def set_user(c, port, *rules):
+    """Sentinel's connections to Redis stay logged in."""
+    for name in c.nodes:
+        with c.redis(name, port) as server:
+            server.call("ACL", "SETUSER", *rules)
+
+
+def describe_access(path):
+    return stat.S_IMODE(path.stat().st_mode), path.stat().st_uid
+
+
+def start_svipd_with(c, conf):
+    """Test clusters run svipd as nobody."""
+    for path in c.dir.glob("setup */**/*"):
+        shutil.chown(path, "nobody", "nogroup")
+    for name in c.nodes:
+        c.write_config(name, "user = nobody\ngroup = nogroup\n" + conf)
+        c.start_svipd(name)
+    for name in c.nodes:
+        done = c.svipctl(name, "wait-ready", "120", timeout=140)
+        assert done.returncode == 0, done
+
+
+@pytest.mark.quick
+def test_the_readme_shows_the_real_configuration_and_members(make_cluster):
+    c, setup = start_servers(make_cluster, has_user=False)
+    readme = (REPO / "README.md").read_text().replace("10.0.0.", "10.77.0.")
+    options = re.search("^svipctl setup (.*)", readme, re.M)[1].split()
+    directory = str(setup.dir)
+    conf = setup.assert_accepted(setup.run(*options))["svipd.conf"]
+    shown = re.search(r"^```\n(cluster .*?)^```", readme, re.S | re.M)[1]
+    assert list_settings(conf.replace(directory, "/etc/svipd")) == list_settings(shown)
+    start_svipd_with(c, conf)
+    members = re.search(r"# svipctl members\n(.*?)^```", readme, re.S | re.M)[1]
+    netns.eventually(lambda: c.svipctl("h1", "members").stdout.split() == members.split(),
+                     lambda: c.svipctl("h1", "members").stdout, patience=60)
+
+
+@pytest.mark.ci
+def test_bad_options_get_one_error_and_leave_no_file(make_cluster):
+    c, setup = start_servers(make_cluster, hosts=2, extra=("s1",), sentinels=("h1", "h2", "s1"))
+    for args, words in [
+            (["--vip", "10.77.0.12"], "10.77.0.12: is a host's own address"),
+            (["--vip", "10.77.0.13"], "because a Sentinel has it"),
+            (["--vip", "fd77::11"], "this host's own address on eth0"),
+            (["--vip", "10.77.0.255"], "broadcast address"),
+            (["--vip", "127.0.0.2"], "loopback"),
+            (["--vip", "224.0.0.5"], "multicast"),
+            *((["--vip", text], "is not an IP address") for text in (
+                "", "redis.example", "10.77.0.500", f"{VIP}:6379", f"={VIP}", "mymaster=",
+                f'{VIP}"\n}}')),
+            (["--vip", f"other={VIP}"], "one of these names: mymaster"),
+            (["--fence", "iptables"], "choose nftables"),
+            (["--sentinel", "10.77.0.11:1"], "Connection refused"),
+            (["--dir", ""], "is empty"),
+            (["--dir", c.dir / "key"], "Not a directory"),
+            (["--dir", str(setup.dir / ("x" * 250))[:250]], "too long"),
+            (["--redis-password-file", c.dir / "missing"], "missing: No such file"),
+            (["--sentinel-password-file", c.dir / "key"], "Sentinel requires no password")]:
+        setup.assert_refused(setup.run(*args), words)
+    for fence in "auto", "nftables", "required", "lifetime":
+        conf = setup.assert_accepted(setup.run("--fence", fence))["svipd.conf"]
+        assert f'fence = "{fence}"' in list_settings(conf)
+    c.kill_redis("h1")
+    setup.assert_refused(setup.run(), "can't be tried (Connection refused)")
+
+
+@pytest.mark.ci
+def test_an_address_that_may_be_right_gets_only_a_note(make_cluster):
+    c, setup = start_servers(make_cluster)
+    done = setup.run()
+    assert "note:" not in done.stdout and not done.stderr, done
+    assert done.stdout.index("dry run") < done.stdout.index("for host in 10.77.0.12 10.77.0.13;")
+    assert "\nfence" not in setup.assert_accepted(done)["svipd.conf"]
+    for of_keepalived in "10.77.0.60/32", "10.77.0.61/24":
+        netns.run(c.hosts["h1"].ns, "ip", "address", "add", of_keepalived, "dev", "eth0")
+    for vip, note in [("10.77.0.60", "has 10.77.0.60 already"),
+                      ("10.77.0.61", "has 10.77.0.61 already"),
+                      ("10.78.0.50", "is not in the subnet")]:
+        done = setup.run("--vip", vip)
+        assert note in done.stdout
+        setup.assert_accepted(done)
+
+
+@pytest.mark.ci
+def test_the_comments_of_config_generate_reach_the_terminal(make_cluster):
+    c, setup = start_servers(make_cluster)
+    c.kill_redis("h3")
+
+    def warns():
+        done = setup.run()
+        setup.assert_accepted(done)
+        return "10.77.0.13: Sentinel can't reach its Redis now" in done.stderr
+    netns.eventually(warns, "setup names the replica that is down", every=0.5)
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("family", [4, 6])
+def test_each_master_gets_its_own_addresses_or_is_left_out(make_cluster, family):
+    c, setup = start_servers(make_cluster, instances=THREE, family=family)
+    if family == 6:
+        setup.sentinel = "[fd77::11]:26379"
+    setup.assert_refused(setup.run(), "one of these names: cache, jobs, users")
+    setup.assert_refused(setup.run("--vip", "jobs=fd77::51", "--vip", "users=FD77:0::51"),
+                         "is given twice")
+    set_user(c, 6379, "default", ">of-the-master-that-is-left-out")
+    done = setup.run("--vip", "users=fd77::52", "--vip", "jobs=10.77.0.51",
+                     "--vip", "jobs=fd77::51")
+    assert "master cache is left out" in done.stdout and "handover jobs" in done.stdout
+    conf = setup.assert_accepted(done)["svipd.conf"]
+    assert re.findall(r'^vip "(\w+)".*?address += { (.*?) }', conf, re.S | re.M) == [
+        ("jobs", '"10.77.0.51", "fd77::51"'), ("users", '"fd77::52"')]
+
+
+@pytest.mark.ci
+def test_each_password_is_asked_for_once_and_tried(make_cluster):
+    c, setup = start_servers(make_cluster, hosts=1)
+    with c.redis("h1") as r:
+        r.call("CONFIG", "SET", "requirepass", "r3dis \"#$\\ä")
+    set_user(c, SENTINEL_PORT, "default", ">s3ntinel")
+    sentinel, redis = "s3ntinel\n", "r3dis \"#$\\ä\n"
+    for answers, words in [(["mistyped\n"], "Sentinel rejects this password"),
+                           ([sentinel, "mistyped\n"], "Redis rejects this password"),
+                           (["\n"], "--sentinel-password-file"),
+                           ([sentinel, "\x04"], "--redis-password-file"),
+                           ([sentinel, "x" * 300 + "\n"], "is too long")]:
+        setup.assert_refused(setup.type_answers(answers), words)
+    for answers in ["half\x03"], [sentinel, "\x03"]:
+        setup.assert_refused(setup.type_answers(answers), "interrupted", -signal.SIGINT)
+    typed = setup.assert_accepted(setup.type_answers([sentinel, redis]))
+    assert (typed["sentinel.password"], typed["redis.password"]) == (sentinel, redis)
+
+    from_windows = c.dir / "from-windows"
+    from_windows.write_bytes(b"\xef\xbb\xbfs3ntinel\r\n")
+    login = "--sentinel-password-file", from_windows
+    setup.assert_refused(setup.run(), "add --sentinel-password-file")
+    setup.assert_refused(setup.run(*login), "add --redis-password-file")
+    setup.assert_refused(setup.run(*login, "--redis-password-file", from_windows),
+                         f"Redis rejects the password in {from_windows}")
+    pipe = f" --redis-password-file <(printf %s {shlex.quote(redis)})"
+    done = setup.run_script(setup.format_command(*login) + pipe)
+    from_windows.unlink()
+    copied = setup.assert_accepted(done)
+    assert (copied["sentinel.password"], copied["redis.password"]) == (sentinel, redis)
+    assert copied["key"] != typed["key"] and not done.stderr
+
+
+@pytest.mark.ci
+def test_masters_may_share_a_password_have_their_own_or_have_none(make_cluster):
+    c, setup = start_servers(make_cluster, hosts=1, instances=THREE)
+    admins = [c.redis("h1", instance.port) for instance in THREE]
+
+    def find_files(passwords, answers, *args):
+        """Returns the password's file for each block that has one; "" is the global one."""
+        for admin, password in zip(admins, passwords):
+            admin.call("CONFIG", "SET", "requirepass", password)
+            if password:
+                admin.call("AUTH", password)
+        files = setup.assert_accepted(setup.type_answers(answers, *THREE_VIPS, *args))
+        blocks = re.split(r'^vip "(\w+)"', files["svipd.conf"], flags=re.M)
+        return {name: files[file].strip() for name, text in zip(["", *blocks[1::2]], blocks[::2])
+                for file in re.findall(r'^\t?redis-password-file = ".*/(.*)"', text, re.M)}
+    assert find_files(["pw-1"] * 3, ["pw-1\n"]) == {"": "pw-1"}
+    assert find_files(["pw-1", "pw-2", "pw-2"], ["pw-1\n", "pw-2\n"]) == {
+        "": "pw-1", "jobs": "pw-2", "users": "pw-2"}
+    given = "--redis-password-file", c.write_key("pw-2", name="given")
+    assert find_files(["pw-1", "", "pw-2"], ["pw-1\n"], *given) == {
+        "cache": "pw-1", "users": "pw-2"}
+    setup.assert_refused(setup.run(*THREE_VIPS, *given), "cache requires another password")
+    assert find_files([""] * 3, [], *given) == {}
+    for admin in admins:
+        admin.close()
+
+
+@pytest.mark.ci
+def test_the_acl_users_of_the_manual_work_with_two_masters(make_cluster):
+    c, setup = start_servers(make_cluster, has_user=False, instances=THREE[:2])
+    manual = (REPO / "doc/svipd.conf.5").read_text()
+    redis, sentinel = re.findall("^user svipd on >PASSWORD (.*)", manual, re.M)
+    for port in 6379, 6380:
+        set_user(c, port, "svipd", "on", ">r3dis", *redis.split())
+    set_user(c, SENTINEL_PORT, "svipd", "on", ">s3ntinel", *sentinel.split())
+    args = *THREE_VIPS[:4], "--sentinel-user", "svipd", "--redis-user", "svipd"
+    setup.assert_refused(setup.type_answers(["s3ntinel\n"], *args), "+sentinel|masters")
+    set_user(c, SENTINEL_PORT, "svipd", "+sentinel|masters")
+    setup.assert_refused(setup.type_answers(["s3ntinel\n", "mistyped\n"], *args),
+                         "Redis rejects this password for the user svipd")
+    conf = setup.assert_accepted(setup.type_answers(["s3ntinel\n", "r3dis\n"], *args))["svipd.conf"]
+    start_svipd_with(c, conf)
+    for port in 6379, 6380, SENTINEL_PORT:
+        with c.redis("h2", port) as server:
+            assert "user=svipd" in server.call("CLIENT", "LIST")
+    assert [c.holders(vip) for vip in c.all_vips()] == [{"h1"}, {"h1"}]
+
+
+@pytest.mark.ci
+def test_secrets_are_private_and_belong_to_svipd_whatever_the_umask(make_cluster):
+    c, setup = start_servers(make_cluster, hosts=1)
+    set_user(c, 6379, "default", ">" + "x" * 255)
+    (c.dir / "longest").write_text("x" * 255)
+    login = "--redis-password-file", c.dir / "longest"
+    for umask in "000", "777":
+        done = setup.run_script(f"umask {umask}; {setup.format_command(*login)}")
+        assert {path.name: describe_access(path) for path in setup.dir.parent.rglob("*")} == {
+            "svipd": (0o750, UID), "svipd.conf": (0o644, UID), "key": (0o600, UID),
+            "redis.password": (0o600, UID)}
+        assert describe_access(setup.dir.parent) == (0o755, 0) and not done.stderr
+        setup.assert_accepted(done)
+
+    done = setup.run_script("setpriv --inh-caps=-all --bounding-set=-chown "
+                            + setup.format_command(*login))
+    assert "their owner can't be changed" in done.stderr
+    assert setup.run_script(done.stderr.partition("as root: ")[2]).returncode == 0
+    assert {path.stat().st_uid for path in setup.dir.parent.rglob("*")} == {UID}
+    setup.assert_accepted(done)
+
+    setup = Setup(c, has_user=False)
+    shutil.rmtree(setup.dir.parent)
+    done = setup.run(*login)
+    assert "no such user" in done.stderr and describe_access(setup.dir / "key") == (0o600, 0)
+    setup.assert_accepted(done)
+
+
+@pytest.mark.ci
+def test_no_file_is_replaced_and_a_password_at_its_place_is_used(make_cluster):
+    c, setup = start_servers(make_cluster, hosts=1)
+    set_user(c, 6379, "default", ">r3dis")
+    login = "--redis-password-file", c.write_key("r3dis", name="given")
+    setup.dir.mkdir(parents=True)
+    for name, advice in [("svipd.conf", "config apply"), ("key", "config apply"),
+                         ("redis.password", "name it with --redis-password-file")]:
+        (setup.dir / name).write_text("the operator's")
+        done = setup.run(*login)
+        assert done.returncode == 1 and advice in done.stderr, done
+        assert setup.read_files() == {name: "the operator's"}
+        (setup.dir / name).unlink()
+        (setup.dir / name).symlink_to(c.dir / "nowhere")
+        assert setup.run(*login).returncode == 1 and not (c.dir / "nowhere").exists()
+        (setup.dir / name).unlink()
+    own = setup.dir / "redis.password"
+    own.write_text("r3dis\nchanged in May\n")
+    own.chmod(0o400)
+    done = setup.run("--redis-password-file", setup.dir / "../svipd/redis.password")
+    assert describe_access(own) == (0o400, UID) and describe_access(setup.dir) == (0o755, 0)
+    assert setup.run_script(done.stderr.partition("config apply needs: ")[2]).returncode == 0
+    assert describe_access(setup.dir) == (0o755, UID)
+    assert setup.assert_accepted(done)["redis.password"] == "r3dis\nchanged in May\n"
+
+
+@pytest.mark.ci
+def test_a_disk_that_fills_up_at_any_file_is_left_as_it_was(make_cluster):
+    c, setup = start_servers(make_cluster, hosts=1)
+    set_user(c, 6379, "default", ">r3dis")
+    disk, page = c.dir / "disk", os.sysconf("SC_PAGESIZE")
+    disk.mkdir()
+    limits = [f"size={n * page}" for n in (1, 2)] + [f"nr_inodes={n}" for n in (2, 3)]
+    for setup.dir in disk, disk / "new/svipd":
+        for limit in limits:
+            done = setup.run_script(f"""
+                mount -t tmpfs -o {limit} tmpfs {disk} && cd {disk} && echo r3dis >redis.password
+                {setup.format_command("--redis-password-file", "redis.password")}
+                echo $? $(ls -A)""")
+            assert done.stdout == "1 redis.password\n" and "free some space" in done.stderr, done
+            assert done.stderr.count("\n") == 1
+
+
+@pytest.mark.ci
+def test_the_new_options_leave_other_commands_as_they_were(tmp_path):
+    def run(*args):
+        return subprocess.run([program("svipctl"), "-s", tmp_path / "socket", *args],
+                              capture_output=True, text=True)
+    assert run("--v").stdout == run("--version").stdout != ""
+    assert "--force is for handover" in run("status", "--f").stderr
+    assert run("keygen", "--dir", tmp_path).returncode == 2
+    done = run("setup", "--sentinel", "127.0.0.1:1")
+    assert done.returncode == 2 and "--vip [NAME=]ADDRESS" in done.stderr

@@ -1,0 +1,107 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Runs `svipctl setup` on a host of a cluster, from a script or at a terminal."""
+
+import os
+import pty
+import re
+import select
+import shlex
+import subprocess
+import termios
+from pathlib import Path
+
+from cluster import Cluster, program
+from netns import eventually
+
+VIP = "10.77.0.50"
+UID = 777
+PROMPT = r"Password of [^\r\n]*: "
+
+
+class Setup:
+    """The commands see a user svipd only if `has_user` is set, whatever this machine has."""
+
+    def __init__(self, c: Cluster, host: str = "h1", has_user: bool = True) -> None:
+        self.c, self.host, self.runs = c, host, 0
+        self.sentinel = "10.77.0.11:26379"
+        for name, line in ("passwd", f"x:{UID}:{UID}::/:/bin/false"), ("group", f"x:{UID}:"):
+            others = re.sub("^svipd:.*\n", "", Path("/etc", name).read_text(), flags=re.M)
+            (c.dir / name).write_text(others + f"svipd:{line}\n" * has_user)
+        self.choose_new_directory()
+
+    def choose_new_directory(self) -> None:
+        """Two levels of it do not exist yet."""
+        self.runs += 1
+        self.dir = self.c.dir / f"setup {self.runs}" / "svipd"
+
+    def wrap(self, script: str) -> list[str]:
+        """`ip netns exec` gives the script its own mounts."""
+        mounts = "".join(f"mount --bind {self.c.dir}/{name} /etc/{name} || exit 9\n"
+                         for name in ("passwd", "group"))
+        return ["ip", "netns", "exec", self.c.hosts[self.host].ns, "bash", "-c", mounts + script]
+
+    def format_command(self, *args: object) -> str:
+        vip = [] if "--vip" in args else ["--vip", VIP]
+        words = [program("svipctl"), "setup", "--sentinel", self.sentinel, "--dir", self.dir]
+        return shlex.join(map(str, [*words, *vip, *args]))
+
+    def run_script(self, script: str) -> subprocess.CompletedProcess:
+        return subprocess.run(self.wrap(script), stdin=subprocess.DEVNULL, capture_output=True,
+                              text=True, timeout=120)
+
+    def run(self, *args: object) -> subprocess.CompletedProcess:
+        return self.run_script(self.format_command(*args))
+
+    def type_answers(self, answers: list[str], *args: object) -> subprocess.CompletedProcess:
+        """Types an answer at each prompt. None may be shown, and the echo must return."""
+        keyboard, terminal = pty.openpty()
+        shown = b""
+
+        def count_prompts() -> int:
+            nonlocal shown
+            while select.select([keyboard], [], [], 0)[0]:
+                shown += os.read(keyboard, 4096)
+            return len(re.findall(PROMPT, shown.decode()))
+        argv = self.wrap(f"exec setsid -c {self.format_command(*args)}")
+        with subprocess.Popen(argv, stdin=terminal, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                              text=True) as process:
+            try:
+                for n, answer in enumerate(answers):
+                    eventually(lambda: count_prompts() > n, lambda: f"a prompt after {shown}")
+                    os.write(keyboard, answer.encode())
+                out, errors = process.communicate(timeout=60)
+                assert count_prompts() == len(answers), shown
+                assert termios.tcgetattr(terminal)[3] & termios.ECHO
+            finally:
+                process.kill()
+                os.close(keyboard)
+                os.close(terminal)
+        for secret in filter(None, (answer[:-1] for answer in answers)):
+            assert secret not in shown.decode() + out + errors
+        return subprocess.CompletedProcess(argv, process.returncode, out, errors)
+
+    def read_files(self) -> dict[str, str]:
+        return {path.name: path.read_text() for path in self.dir.iterdir()}
+
+    def assert_accepted(self, done: subprocess.CompletedProcess) -> dict[str, str]:
+        """`svipd -t` must accept the files, which are returned. The next run starts afresh."""
+        assert done.returncode == 0, done
+        test = [program("svipd"), "-t", "-f", str(self.dir / "svipd.conf")]
+        tested = self.run_script(shlex.join(test))
+        assert tested.returncode == 0, tested
+        files = self.read_files()
+        self.choose_new_directory()
+        return files
+
+    def assert_refused(self, done: subprocess.CompletedProcess, words: str,
+                       status: int = 1) -> None:
+        """There must be one error, and not even a directory."""
+        assert (done.returncode, done.stdout) == (status, ""), done
+        assert words in done.stderr and len(done.stderr.strip().splitlines()) == 1, done
+        assert not self.dir.parent.exists()
+
+
+def list_settings(conf: str) -> list[str]:
+    """Returns the lines of a svipd.conf without comments, and with single spaces."""
+    lines = (" ".join(line.partition("#")[0].split()) for line in conf.splitlines())
+    return [line for line in lines if line]
