@@ -18,11 +18,12 @@ from twins import verdict
 from ways import TIMINGS, WAYS
 
 BEGIN, END = "<!-- tests/bench: begin -->", "<!-- tests/bench: end -->"
-HEADLINES = {"segfault": "Redis crashes with 1 GB, and tests its memory (the default)",
-             "segfault-untested": "Redis crashes with 1 GB and `crash-memcheck-enabled no`",
+# The rows of the README, by scene. It has no legend, so each title must explain itself.
+HEADLINES = {"kill": "the master's Redis is killed",
              "restart": "Redis without `appendonly` is killed and restarted",
-             "power": "the master's host loses power", "reboot": "the master's host reboots",
-             "manager-kill": "svipd or keepalived is killed, and not restarted", "restart-empty": "Redis is down for 3 s, and no replica has the data"}
+             "power": "the master's host loses power",
+             "reboot": "the master's host reboots",
+             "planned": "planned switchover"}
 PATH = {"svipd": "svipd", "floor": "the floor: an address added, one gratuitous ARP", "keepalived": "keepalived, VRRPv3"}
 
 
@@ -268,15 +269,14 @@ def headline(records):
         return time + " s" * (time != "never") + loss
 
     text = "| outage, with Sentinel's default timings | svipd | keepalived, tuned | Sentinel-aware client |\n|---|---|---|---|\n"
-    for scene in ("kill", "segfault", "segfault-untested", "restart", "restart-clean", "restart-all", "restart-empty",
-                  "power", "reboot", "planned", "manager-kill"):
+    for scene, event in HEADLINES.items():
         cells = (cell(scene_runs(records, scene=scene, who=who)) for who in ("svipd", "tuned", "redis-py"))
-        text += f"| {HEADLINES.get(scene, SCENES[scene][1])} | {' | '.join(cells)} |\n"
+        text += f"| {event} | {' | '.join(cells)} |\n"
     short = [scene_runs(records, scene="power", who=who, timing="5s") for who in ("svipd", "haproxy")]
     if all(short):
-        text += ("\nIf you have already shortened Sentinel's timeout, svipd gains little after a power loss. "
-                 "One alternative to svipd is HAProxy, a proxy that follows the master. "
-                 "When both setups have `down-after-milliseconds 5000`, clients wait for {} with svipd, and for {} with HAProxy.\n"
+        text += ("\nBy default, Sentinel waits for 30 s before it replaces a master. If you have "
+                 "already shortened that to 5 s, svipd gains little after a power loss: clients "
+                 "wait for {} with svipd, and for {} with HAProxy in front of Redis.\n"
                  ).format(*(median_outage(runs) + " s" for runs in short))
     return text
 
