@@ -12,10 +12,12 @@ from automatic import call
 from cluster import REPO, SENTINEL_PORT
 from machine import Machine
 from netns import eventually
+from prose import unwrap_prose
 from resp import pairs
 from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, UID, Protected, Server, needs_systemd, write
 
-PAGES = {name: (REPO / "doc" / name).read_text() for name in ("RUNBOOK.md", "OPERATE.md", "MIGRATE.md")}
+PAGES = {name: unwrap_prose((REPO / "doc" / name).read_text())
+         for name in ("RUNBOOK.md", "OPERATE.md", "MIGRATE.md")}
 CONF = "/etc/svipd/svipd.conf"
 
 
@@ -37,6 +39,7 @@ def password_steps(heading, aclfile=False):
     steps = re.split(r"\n\d\. ", page.split(f"# {heading}\n")[1])[1:4]
     add, use, remove = (re.findall(r"`((?:ACL|CONFIG|SENTINEL) .*?)`", step) for step in steps)
     save = re.findall(r"With an `aclfile`, end steps 1 and 3 with `(.*?)`", page) if aclfile else []
+    assert save or not aclfile
     return add + save, use, remove + save
 
 
