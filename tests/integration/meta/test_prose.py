@@ -5,6 +5,7 @@ import subprocess
 
 import prose
 import pytest
+from cluster import REPO
 
 pytestmark = pytest.mark.ci
 
@@ -50,3 +51,11 @@ def test_the_command_fills_a_file_and_unwrapping_undoes_that(tmp_path):
     filled = page.read_text(encoding="utf-8")
     assert filled == text.replace(" b", "\n  b")
     assert prose.unwrap_prose(filled) == text
+
+
+@pytest.mark.parametrize("width", [1, 20, 24, 100])
+def test_an_installed_page_says_in_the_source_once_wherever_its_lines_end(width):
+    page = prose.fill_prose("[It](tests/A.md) in the source has [more](doc/B.md)\n", width)
+    command = ["sed", "-E", "-f", REPO / "doc/installed-links.sed"]
+    installed = subprocess.check_output(command, input=page, text=True)
+    assert prose.unwrap_prose(installed) == "It (tests/A.md in the source) has [more](B.md)\n"
