@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 
 from cluster import REPO
 from everyday import EVENTS
+from prose import unwrap_prose
 
 PAGE = REPO / "doc/FAILOVER.md"
 ROUNDING = 1 / 6  # the share by which a figure may be off, as in tests/scenario/test_everyday.c
@@ -59,7 +60,7 @@ def apply_list(text: str, hosts: str, entries: list[Entry]) -> list[Entry]:
 def read_entries(page: str) -> list[Entry]:
     """Each other kind of hosts has a list below the table. The last column is not played with the recommended
     settings, to keep the run short."""
-    section = page.partition("## What happens when\n")[2].partition("\n## ")[0]
+    section = unwrap_prose(page).partition("## What happens when\n")[2].partition("\n## ")[0]
     entries = []
     for line in re.findall(r"(?m)^\| .*", section)[1:]:
         title, action, wait, loss, other = (cell.strip() for cell in line.split("|")[1:-1])

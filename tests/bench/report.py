@@ -12,6 +12,7 @@ import fleet
 import large
 from baseline import VERSION
 from everyday_hosts import KINDS
+from prose import fill_prose
 from scenes import SCENES
 from timelines import draw_all
 from twins import verdict
@@ -392,10 +393,10 @@ def further_tables(records):
 
 
 def put(path, text):
-    """Replaces what stands between the markers."""
+    """Replaces what stands between the markers, and fills the new prose."""
     old = path.read_text()
     top, found, rest = old.partition(BEGIN)
     _, end, tail = rest.partition(END)
     if not found or not end:
         raise SystemExit(f"bench: {path} has no markers")
-    path.write_text(top + BEGIN + "\n" + text + END + tail)
+    path.write_text(top + BEGIN + "\n" + fill_prose(text) + END + tail)

@@ -15,6 +15,7 @@ import jobs
 import pytest
 import report
 from cluster import RELEASES, REPO
+from prose import fill_prose
 
 pytestmark = pytest.mark.ci
 
@@ -47,6 +48,17 @@ def test_each_row_of_the_manual_has_an_event_and_can_be_judged():
     entries = everyday_table.read_entries(everyday_table.PAGE.read_text())
     assert {entry.event for entry in entries} == set(everyday.EVENTS)
     assert all(everyday_table.judge_entry(entry, [{**POWER, "outage": 10**6}]) for entry in entries)
+
+
+def test_the_entries_do_not_depend_on_where_the_lines_end():
+    assert everyday_table.read_entries(fill_prose(PAGE, 1)) == everyday_table.read_entries(PAGE)
+
+
+def test_only_the_generated_passage_of_a_page_is_filled(tmp_path):
+    path, word = tmp_path / "page.md", "x" * 99
+    path.write_text(f"a\nb\n{report.BEGIN}\nold\n{report.END}\n")
+    report.put(path, f"{word} y\n")
+    assert path.read_text() == f"a\nb\n{report.BEGIN}\n{word}\ny\n{report.END}\n"
 
 
 def test_a_row_without_an_event_is_refused():
