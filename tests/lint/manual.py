@@ -108,7 +108,8 @@ def links_work_in_the_installed_manual() -> Iterator[str]:
 def sections_that_are_cited_by_name_exist() -> Iterator[str]:
     """Covers a page's name, followed by a comma and a heading in quotes or in capitals, in pages, messages and comments."""
     gap = r"\s+(?:[*#]\s+)?"  # may lead to the next line of a comment
-    citation = re.compile(rf'({"|".join(map(re.escape, PAGES))}),{gap}(?:\\?"([^"\\]+)\\?"|\.Dq (.+?)(?: [.,])?\n|([A-Z][A-Z -]+[A-Z])\b(?!\.md))')
+    citation = re.compile(rf'({"|".join(map(re.escape, PAGES))}),{gap}(?:\\?"([^"\\]+)\\?"|\.Dq (.+?)(?: [.,])?\n|'
+                          r'([A-Z](?:[A-Z -]|\n(?!\n))+[A-Z])\b(?!\.md))')
     others = (path for pattern in ("src/*/*.[ch]", "include/*/*.h", "etc/**/*") for path in sorted(TOP.glob(pattern)) if path.is_file())
     for path in (*PAGES.values(), *others):
         for cited in citation.finditer(read(path)):
@@ -150,7 +151,7 @@ def the_tables_of_codes_match_the_source() -> Iterator[str]:
 
 
 def the_table_of_metrics_matches_the_source() -> Iterator[str]:
-    listed = find(r"[|,] `([a-z_]+)`", section("SCRIPTING.md", "Metrics"))
+    listed = find(r"[|,]\s+`([a-z_]+)`", section("SCRIPTING.md", "Metrics"))
     yield from differences('SCRIPTING.md, "Metrics"', listed, find(r'(?:^\t\{ [A-Z]+|\w\(to(?:, status)?), "([a-z_]+)",', source("metrics.c")))
 
 
@@ -171,7 +172,8 @@ def the_rates_and_exceptions_of_the_search_match_the_source() -> Iterator[str]:
 def each_alert_names_the_first_command_of_its_runbook_entry() -> Iterator[str]:
     command = re.compile(r"svipctl((?: --cluster)? [a-z]+)")
     for alert, description in re.findall(r"- alert: (\w+).*?description: ([^\n]+)", read(TOP / "doc/alerts.yml"), re.S):
-        named, first = command.search(description), command.search(section("RUNBOOK.md", alert))
+        entry = " ".join(section("RUNBOOK.md", alert).split())
+        named, first = command.search(description), command.search(entry)
         if (named and named[0]) != (first and first[0]):
             yield f"{alert}: alerts.yml names {named and named[0]}, but RUNBOOK.md begins with {first and first[0]}"
 

@@ -14,6 +14,7 @@ import pytest
 from automatic import break_replication
 from cluster import REPO
 from netns import eventually
+from prose import unwrap_prose
 from servers import recipes
 from web import LISTEN
 
@@ -27,7 +28,7 @@ class Prometheus:
     def __init__(self, c, every="1s"):
         """Runs with Debian's configuration, changed as the manual says."""
         self.ns, self.answered = c.hosts["client"].ns, set()
-        page = (REPO / "doc/OPERATE.md").read_text()
+        page = unwrap_prose((REPO / "doc/OPERATE.md").read_text())
         line, key, printed = re.search(r"## Monitoring\n.*?the line `(.*?)` below `(.*?)`.*?```yaml\n(.*?)```", page, re.S).groups()
         job = printed.replace("10.0.0.", "10.77.0.").replace("scrape_interval: 5s", f"scrape_interval: {every}")
         (c.dir / "prometheus.yml").write_text(DEBIANS_FILE.read_text().replace(f"\n{key}\n", f"\n{key}\n{line}\n") + job)
