@@ -360,11 +360,18 @@ def preface(records):
     """Says under which load the machine was, what was repeated, and what is missing from the tables."""
     loads = sorted(r["load"] for r in records)
     failed, skipped = ([r["job"] for r in records if r["bench"] == kind] for kind in ("error", "skipped"))
-    text = f"Load of the machine in this run: {loads[0]} to {loads[-1]}. " if loads else ""
-    text += f"These runs had errors: {'; '.join(failed)}." if failed else "No run in the tables had an error."
+    text = f"The machine's load was between {loads[0]} and {loads[-1]}. " if loads else ""
     repeated = Counter({r["job"]: r["earlier"] for r in records if r["earlier"]}.values())
-    text += (f" Jobs that were repeated: {sum(repeated.values())}, of which {repeated['failed']} had failed. "
-             "Only the last run of each counts." if repeated else " No job was repeated.")
+    if repeated:
+        text += (f"The benchmark repeated {sum(repeated.values())} of its jobs, "
+                 f"{repeated['failed']} of them after a failed attempt. "
+                 "The tables use only the last attempt of each job. ")
+    else:
+        text += "No job was repeated. "
+    if failed:
+        text += f"These jobs ended with an error: {'; '.join(failed)}."
+    else:
+        text += "None of those last attempts had an error." if repeated else "None had an error."
     if skipped:
         parts = Counter(job.split()[0] for job in skipped)
         text += f" Runs left out for lack of time: {', '.join(f'{count} of `{part}`' for part, count in parts.items())}."

@@ -140,4 +140,5 @@ def test_repeated_jobs_are_counted(tmp_path):
     path = tmp_path / "bench.jsonl"
     path.write_text("\n".join(json.dumps({"job": job, "run": run, "bench": kind, "load": 1})
                               for job, run, kind in runs))
-    assert "Jobs that were repeated: 2, of which 1 had failed." in report.preface(jobs.read(path))
+    preface = report.preface(jobs.read(path))
+    assert "repeated 2 of its jobs, 1 of them after a failed attempt." in preface
