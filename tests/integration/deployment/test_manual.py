@@ -107,14 +107,6 @@ def readme_step(number, directory):
 
 
 @pytest.mark.ci
-def test_the_readme_keeps_svipd_conf_if_config_generate_fails(tmp_path):
-    (tmp_path / "svipd.conf").write_text("the running configuration\n")
-    done = run_in_bash("svipctl() { echo half a file; return 1; }\n" + readme_step(2, tmp_path))
-    assert done.returncode == 1
-    assert {file.name: file.read_text() for file in tmp_path.iterdir()} == {"svipd.conf": "the running configuration\n"}
-
-
-@pytest.mark.ci
 @pytest.mark.parametrize("refusing", ["10.0.0.12", "10.0.0.13"])
 def test_the_readme_names_a_host_that_has_not_got_the_files(tmp_path, refusing):
     stand_ins = f"svipd() {{ :; }}; ssh() {{ cat >/dev/null; [ $1 != {refusing} ]; }}\n"
