@@ -79,15 +79,26 @@ def copy_to_others(c: Cluster, hosts: dict[str, Server], step: str) -> None:
         hosts[name].sh(first.path(f"/root/{c.address(name)}.command").read_text())
 
 
-def follow_the_readme(c, hosts, package, passwords=PASSWORDS):
-    """Steps 1 to 5; returns the command of step 6. `package` is as for install_package()."""
-    _, setup, copy, start, look, handover = read_steps()
-    install_package(hosts, package)
+def set_up_first_host(hosts: dict[str, Server], passwords: dict[str, str] = PASSWORDS) -> str:
+    """Step 2, on h1. Returns what the terminal has shown."""
     prompts = [server for server in ("Sentinel", "Redis") if server in passwords]
-    at_a_terminal(hosts["h1"], setup, *prompts, passwords=passwords)
+    return at_a_terminal(hosts["h1"], read_steps()[1], *prompts, passwords=passwords)
+
+
+def copy_and_start(c: Cluster, hosts: dict[str, Server]) -> None:
+    """Steps 3 and 4."""
+    copy, start = read_steps()[2:4]
     copy_to_others(c, hosts, copy)
     for host in hosts.values():
         at_a_terminal(host, start)
+
+
+def follow_the_readme(c, hosts, package, passwords=PASSWORDS):
+    """Steps 1 to 5; returns the command of step 6. `package` is as for install_package()."""
+    look, handover = read_steps()[4:]
+    install_package(hosts, package)
+    set_up_first_host(hosts, passwords)
+    copy_and_start(c, hosts)
     at_a_terminal(hosts["h2"], f"(set -e\n{look})")
     return handover
 
