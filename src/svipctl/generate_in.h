@@ -129,7 +129,8 @@ void generate_check_password_files(struct given *);
 void generate_check_tls_files(struct given *);
 /*
  * Returns the path made absolute, because svipd runs in another directory. Symbolic links are kept,
- * as they may lead elsewhere later. Exits if the path cannot be written in svipd.conf. The caller may free it.
+ * as they may lead elsewhere later. Exits if the path cannot be written in svipd.conf.
+ * The caller may free the result.
  */
 char *generate_make_absolute(const char *file);
 /* Checks the nodes' addresses. The first is a master's. */

@@ -82,8 +82,9 @@ connect_to_sentinel(struct generate_found *f, const struct given *g)
 }
 
 /*
- * Returns the reply to SENTINEL MASTERS, or NULL. Prompts for the password if Sentinel requires one and no
- * file was given. `setup` also prompts for that of an ACL user, even if the default user has none.
+ * Returns the reply to SENTINEL MASTERS, or NULL. Prompts for the password if Sentinel requires one
+ * and no file was given. `setup` also prompts for that of an ACL user, even if the default user has
+ * none.
  */
 static redisReply *
 ask_masters(struct generate_found *f, const struct given *g)
