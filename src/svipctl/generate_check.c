@@ -230,3 +230,11 @@ generate_check_sentinels(const struct svip_host *sentinel, int n, int n_nodes)
 			    "a Sentinel announces this loopback address, which other hosts can't reach: set its announce-ip to its host's network address, and then run SENTINEL RESET on one Sentinel after the other, and " GENERATE_RESET_WAIT);
 	}
 }
+
+void
+generate_check_interface(const char *name)
+{
+	if (charset_quote(name) != '"' || strchr(name, '%') != NULL)
+		generate_fail(
+		    name, "the name of this interface can't be written in svipd.conf: rename it");
+}

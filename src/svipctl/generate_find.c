@@ -10,7 +10,6 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "util/charset.h"
 #include "util/text.h"
 #include "wire/replication_reply.h"
 
@@ -365,6 +364,15 @@ any_runs_on(const struct generate_found *f, const struct svip_host *server, int 
 }
 
 bool
+generate_runs_at(
+    const struct generate_found *f, const redisReply *server, const struct svip_addr *addr)
+{
+	struct svip_addr a;
+
+	return look_up(f, generate_field(server, "ip"), &a) == 0 && svip_addr_same(&a, addr);
+}
+
+bool
 generate_has_sentinel_at(const struct generate_found *f, const struct svip_addr *addr)
 {
 	return any_runs_on(f, &f->asked, 1, addr) ||
@@ -416,7 +424,10 @@ generate_warn_of_missing_servers(const struct generate_found *f)
 		    "Sentinel may not know this master's replicas and other Sentinels yet, as after SENTINEL RESET, so this file may lack hosts: make sure that the master is up, wait 30 s, and generate the file again");
 	else if (f->n_sentinels == 1 && f->n_nodes > 1)
 		generate_complain(text_host(&f->asked),
-		    "only this Sentinel was found, although there are replicas, so no failover is possible if its host fails: run at least three that can reach each other; without a password, that needs `protected-mode no` in each sentinel.conf; then generate the file again");
+		    text_of(
+		        "only this Sentinel was found, although there are replicas, so no failover is possible if its host fails: run at least three that can reach each other; without a password, that needs `protected-mode no` in each sentinel.conf; then %s",
+		        f->is_setup ? "move the new files away, and run setup again"
+		                    : "generate the file again"));
 }
 
 /* Finds this host among the nodes, with its interface and netmask. */
@@ -440,10 +451,8 @@ find_own(struct generate_found *f)
 		    f->interface, IFNAMSIZ, "%.*s", (int)strcspn(a->ifa_name, ":"), a->ifa_name);
 	}
 	freeifaddrs(list);
-	if (f->own != -1 &&
-	    (charset_quote(f->interface) != '"' || strchr(f->interface, '%') != NULL))
-		generate_fail(f->interface,
-		    "the name of this interface can't be written in svipd.conf: rename it");
+	if (f->own != -1)
+		generate_check_interface(f->interface);
 }
 
 /* Replaces the given address of the queried Sentinel by the one that the others know. */

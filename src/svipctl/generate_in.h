@@ -136,6 +136,7 @@ char *generate_make_absolute(const char *file);
 /* Checks the nodes' addresses. The first is a master's. */
 void generate_check_nodes(const struct svip_addr *node, int n);
 void generate_check_sentinels(const struct svip_host *sentinel, int n, int n_nodes);
+void generate_check_interface(const char *name);
 /*
  * Warns of a secret's file whose owner or mode svipd would reject. That is no reason to fail,
  * because the cure does not change the configuration. `file` may be NULL.
@@ -310,6 +311,9 @@ struct generate_found {
 void generate_find_hosts(struct generate_found *, const struct given *);
 /* Returns the numeric address and the port of master i. */
 struct svip_host generate_locate_master(const struct generate_found *, size_t i);
+/* Returns true if this element of a Sentinel's reply is a server with that address. */
+bool generate_runs_at(
+    const struct generate_found *, const redisReply *server, const struct svip_addr *);
 /* Returns true if a Sentinel, up or down, has this address. */
 bool generate_has_sentinel_at(const struct generate_found *, const struct svip_addr *);
 void generate_warn_of_missing_servers(const struct generate_found *);
@@ -333,7 +337,15 @@ struct generate_vip {
 	char master[SVIP_HOST_MAX];
 	const char *text; /* the address as the user has written it */
 	struct svip_addr addr;
+	char interface[IFNAMSIZ]; /* this node's interface in that subnet, or empty */
 };
+
+/*
+ * Returns the interface for a master: that of its first address which has one, or else the one with
+ * this node's address. Returns NULL if this host is not a node.
+ */
+const char *generate_choose_interface(
+    const struct generate_found *, const struct generate_vip *, int n, const char *master);
 
 /* Where svipd.conf goes. With only `out`, it is a draft that the user has to finish. */
 struct generate_target {

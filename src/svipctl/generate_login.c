@@ -17,8 +17,6 @@
 
 enum { SILENT_MAX = 3 }; /* after this many silent masters, the rest are skipped to save time */
 
-enum { REPLY_SHOWN_MAX = 80 };
-
 /* ---- asking ---- */
 
 enum generate_login
@@ -42,7 +40,8 @@ generate_login_try(const struct generate_tls *tls, const struct svip_host *maste
 		else if (r != NULL && r->type == REDIS_REPLY_STATUS)
 			login = LOGIN_OPEN;
 		else if (r != NULL)
-			*why = text_of("it answers \"%.*s\"", REPLY_SHOWN_MAX, r->str ?: "");
+			*why = text_of(
+			    "it answers \"%.*s\"", (int)strcspn(r->str ?: "", "."), r->str ?: "");
 		else
 			(void)generate_fault(&c, why);
 	}

@@ -143,6 +143,35 @@ print_tls(const struct generate_target *to, const struct generate_found *f, cons
 	fprintf(to->out, "}\n");
 }
 
+const char *
+generate_choose_interface(
+    const struct generate_found *f, const struct generate_vip *vip, int n, const char *master)
+{
+	for (int i = 0; i < n; i++) {
+		if (strcmp(vip[i].master, master) == 0 && vip[i].interface[0] != '\0')
+			return vip[i].interface;
+	}
+	return f->own != -1 ? f->interface : NULL;
+}
+
+static void
+print_short_timeout(const struct generate_target *to, const char *master, const char *timeout)
+{
+	static const char effect[] =
+	    "svipd leaves some failovers to Sentinel, which can take longer";
+	const char *cure =
+	    text_of("SENTINEL SET %s down-after-milliseconds %d", master, ADVISED_DOWN_AFTER_MS);
+
+	if (strtol(timeout, NULL, 10) >= TOLERATED_DOWN_AFTER_MS)
+		return;
+	fprintf(to->out, "# With so short a timeout %s.\n# Better, on every Sentinel: %s\n", effect,
+	    cure);
+	if (to->path != NULL)
+		generate_complain(master,
+		    text_of("with a timeout of only %s ms, %s; better, on every Sentinel: %s",
+		        timeout, effect, cure));
+}
+
 static void
 print_addresses(const struct generate_target *to, const char *master, bool routed)
 {
@@ -167,21 +196,14 @@ print_instance(const struct generate_target *to, const struct generate_found *f,
     const struct given *g, int i, bool routed)
 {
 	const redisReply *master = f->masters.master[i];
-	const char *interface = f->own != -1 ? f->interface : NULL;
 	const char *name = generate_field(master, "name"), *port = generate_field(master, "port"),
 	           *quorum = generate_field(master, "quorum");
+	const char *interface = generate_choose_interface(f, to->vip, to->n_vips, name);
 
 	fprintf(to->out, "\n# Now at %s, port %s; down after %s ms, quorum %s.\n",
 	    generate_field(master, "ip"), port, generate_field(master, "down-after-milliseconds"),
 	    quorum);
-	if (strtol(generate_field(master, "down-after-milliseconds"), NULL, 10) <
-	    TOLERATED_DOWN_AFTER_MS) {
-		print_remark(to,
-		    "With so short a timeout svipd leaves some failovers to Sentinel, which can take longer.");
-		print_remark(to,
-		    "Better, on every Sentinel: SENTINEL SET %s down-after-milliseconds %d", name,
-		    ADVISED_DOWN_AFTER_MS);
-	}
+	print_short_timeout(to, name, generate_field(master, "down-after-milliseconds"));
 	fprintf(to->out, "vip \"%s\" {\n\tinterface = \"%s\"%s\n", name,
 	    interface == NULL ? "eth0" : interface,
 	    interface == NULL ? " # a guess: this host is not a node" : "");

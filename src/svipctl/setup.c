@@ -103,6 +103,10 @@ setup_host(const struct given *options)
 	generate_find_masters(&f, &g);
 	setup_vips_assign(&vips, &f.masters);
 	generate_find_hosts(&f, &g);
+	/* `config generate` only warns of this, but setup could not replace its files later. */
+	if (f.learning != NULL)
+		generate_fail(f.learning,
+		    "Sentinel may not know this master's replicas and other Sentinels yet, as after SENTINEL RESET: make sure that the master is up, wait 30 s, and run the command again");
 	setup_vips_check(&vips, &f);
 
 	/* From here on, the options name the copies, as svipd.conf will. */
@@ -115,6 +119,9 @@ setup_host(const struct given *options)
 
 	generate_warn_of_missing_servers(&f);
 	setup_report_print(&f, &g, &vips, &files);
+	if (fflush(stdout) != 0 || ferror(stdout) != 0)
+		generate_complain(files.directory,
+		    "the files are complete, but the remaining steps could not be printed: see README.md");
 	freeReplyObject(f.reply);
 	return DONE;
 }

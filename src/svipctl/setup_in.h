@@ -85,8 +85,8 @@ struct setup_vips {
 void setup_vips_parse(struct setup_vips *, const struct given *);
 /* Finds the master of each address, and moves the masters without one to `left_out`. */
 void setup_vips_assign(struct setup_vips *, struct generate_masters *);
-/* Refuses the hosts' own addresses. */
-void setup_vips_check(const struct setup_vips *, const struct generate_found *);
+/* Refuses the hosts' own addresses, and finds the interface for each of the others. */
+void setup_vips_check(struct setup_vips *, const struct generate_found *);
 
 /* ---- setup_report.c ---- */
 

@@ -139,6 +139,6 @@ setup_login_find(struct generate_found *f, const struct given *g, struct setup_f
 	f->logins.tried = common != NULL;
 	if (common == NULL && g->redis_password_file != NULL)
 		generate_complain(
-		    g->redis_password_file, "is not used, because Redis requires no password");
+		    g->redis_password_file, "is not used, because no master requires a password");
 	return common;
 }

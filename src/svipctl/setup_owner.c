@@ -7,9 +7,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <pwd.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -96,19 +94,16 @@ advise_chown(const struct setup_files *all, const char *why)
 static void
 warn_of_foreign_directory(const struct passwd *user, const char *directory)
 {
-	char real[PATH_MAX];
 	struct stat st;
 
 	if (stat(directory, &st) == -1 || has_access(user, &st, S_IWOTH | S_IXOTH))
 		return;
 	generate_complain(directory,
-	    text_of("the user " USER " may not %s: %s",
+	    text_of("the user " USER " may not %s; if only svipd uses it, run: chown " USER ": %s",
 	        has_access(user, &st, S_IXOTH)
 	            ? "write to this directory, as svipctl config apply needs"
 	            : "enter this directory",
-	        own_file_is_exclusive(realpath(directory, real), &st, user->pw_uid, user->pw_gid)
-	            ? text_of("chown " USER ": %s", text_shell(directory))
-	            : "give svipd a directory of its own"));
+	        text_shell(directory)));
 }
 
 /* An ACL may permit more than the mode shows, so the last word is left to `svipd -t`. */

@@ -21,15 +21,16 @@ print_cluster(const struct generate_found *f, const struct setup_vips *vips)
 	printf("Found:\n");
 	for (size_t i = 0; i < f->masters.n; i++) {
 		const redisReply *master = f->masters.master[i];
+		const char *name = generate_field(master, "name");
 
-		printf("  master     %s at %s, port %s, with the VIP",
-		    generate_field(master, "name"), generate_field(master, "ip"),
-		    generate_field(master, "port"));
+		printf("  master     %s at %s, port %s, with the VIP", name,
+		    generate_field(master, "ip"), generate_field(master, "port"));
 		for (const struct generate_vip *v = vips->vip; v < vips->vip + vips->n; v++) {
-			if (strcmp(v->master, generate_field(master, "name")) == 0)
+			if (strcmp(v->master, name) == 0)
 				printf(" %s", v->text);
 		}
-		putchar('\n');
+		printf(" on %s\n", generate_choose_interface(f, vips->vip, vips->n, name)
+		                       ?: "eth0 (a guess, because this host is not a node)");
 	}
 	printf("  nodes     ");
 	for (int i = 0; i < f->n_nodes; i++)
@@ -37,8 +38,7 @@ print_cluster(const struct generate_found *f, const struct setup_vips *vips)
 	printf("\n  Sentinels ");
 	for (int i = 0; i < f->n_sentinels; i++)
 		printf(" %s", text_host(&f->sentinels[i]));
-	printf("\n  interface  %s\n",
-	    f->own != -1 ? f->interface : "eth0, which is a guess, because this host is not a node");
+	putchar('\n');
 }
 
 static void
@@ -56,17 +56,6 @@ print_files(const struct setup_files *files)
 	}
 }
 
-/* Returns true if ARP can't bring the address to any node, as far as their netmask is known. */
-static bool
-is_outside_subnets(const struct generate_found *f, const struct svip_addr *a)
-{
-	for (int i = 0; i < f->n_nodes && a->family == f->mask.family; i++) {
-		if (svip_addr_beside(a, &f->node[i], &f->mask))
-			return false;
-	}
-	return a->family == f->mask.family;
-}
-
 static void
 print_notes(const struct generate_found *f, const struct given *g, const struct setup_vips *vips)
 {
@@ -74,14 +63,16 @@ print_notes(const struct generate_found *f, const struct given *g, const struct 
 		print_note(text_of("The master %s is left out, because no --vip names it.",
 		    generate_field(vips->left_out.master[i], "name")));
 	for (const struct generate_vip *v = vips->vip; v < vips->vip + vips->n; v++) {
+		const char *interface = generate_choose_interface(f, vips->vip, vips->n, v->master);
+
 		if (generate_is_local(&v->addr))
 			print_note(text_of(
 			    "This host has %s already. svipd will remove it whenever the master is elsewhere.",
 			    v->text));
-		if (is_outside_subnets(f, &v->addr))
+		if (interface != NULL && strcmp(interface, v->interface) != 0)
 			print_note(text_of(
-			    "%s is not in the subnet of the nodes' addresses. Check the address and its interface in svipd.conf, and see NETWORKS.md.",
-			    v->text));
+			    "%s is not in the subnet of %s on this host. If it is the right address, see \"Hosts in different subnets\" in NETWORKS.md.",
+			    v->text, interface));
 	}
 	if (g->ca_file != NULL)
 		print_note(
@@ -97,24 +88,31 @@ format_file_option(const struct setup_files *files)
 	return text_of(" -f %s", text_shell(text_of("%s/svipd.conf", files->directory)));
 }
 
-/* It names each file, because the directory may also have this host's certificate. */
+/*
+ * The step names each file, because the directory may also have this host's certificate. It stops
+ * at a host with another key, which may be a node of a running cluster.
+ */
 static void
 print_copy_step(const struct generate_found *f, const struct setup_files *files)
 {
-	const char *directory;
+	const char *directory, *key;
 
 	if (f->n_nodes == 1 && f->own != -1) {
 		printf("# on this host: check the files\nsvipd -t%s\n", format_file_option(files));
 		return;
 	}
-	printf("# on this host: check the files, and copy them to the other nodes with ssh\n");
+	printf(
+	    "# on this host: check the files, and copy them to each node that has no other key\n");
 	printf("svipd -t%s && (for host in", format_file_option(files));
 	for (int i = 0; i < f->n_nodes; i++) {
 		if (!generate_is_local(&f->node[i]))
 			printf(" %s", text_addr(&f->node[i]));
 	}
 	directory = text_shell(files->directory);
-	printf("; do\n  tar -C %s --no-recursion -c .", directory);
+	key = text_shell(text_of("%s/key", files->directory));
+	printf("; do\n  ssh $host %s <%s &&\n",
+	    text_shell(text_of("test ! -e %s || cmp - %s", key, key)), key);
+	printf("  tar -C %s --no-recursion -ch .", directory);
 	for (int i = files->n - 1; i >= 0; i--)
 		printf(" %s", files->file[i].name);
 	printf(" |\n  ssh $host %s ||\n",

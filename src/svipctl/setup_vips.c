@@ -29,7 +29,7 @@ parse_vip(struct generate_vip *v, const char *option)
 		snprintf(v->master, sizeof(v->master), "%.*s", (int)(equals - option), option);
 	if (equals == option || !svip_addr_parse(v->text, &v->addr))
 		generate_fail(text_of("--vip \"%s\"", option),
-		    "is not an IP address: write one address without a port, as in --vip 10.0.0.50 or --vip mymaster=fd00::50");
+		    "is not an IP address: write one address without a port or brackets, as in --vip 10.0.0.50 or --vip mymaster=fd00::50");
 	why = host_address_check_vip(&v->addr);
 	if (why != NULL)
 		refuse_address(v, why);
@@ -116,8 +116,13 @@ setup_vips_assign(struct setup_vips *all, struct generate_masters *masters)
 /* ---- the hosts ---- */
 
 static bool
-has_redis_at(const struct generate_found *f, const struct svip_addr *a)
+has_redis_at(const struct generate_found *f, const struct generate_masters *left_out,
+    const struct svip_addr *a)
 {
+	for (size_t i = 0; i < left_out->n; i++) {
+		if (generate_runs_at(f, left_out->master[i], a))
+			return true;
+	}
 	for (int i = 0; i < f->n_readers; i++) {
 		if (svip_addr_same(a, &f->reader[i].addr))
 			return true;
@@ -135,12 +140,22 @@ count_prefix_bits(const struct svip_addr *mask)
 	return (uint8_t)bits;
 }
 
+/* If several interfaces are in the subnet, the one with the node's address wins. */
+static void
+note_interface(struct generate_vip *v, const struct generate_found *f, const char *label)
+{
+	if (f->own == -1 || strcmp(v->interface, f->interface) == 0)
+		return;
+	snprintf(v->interface, sizeof(v->interface), "%.*s", (int)strcspn(label, ":"), label);
+	generate_check_interface(v->interface);
+}
+
 /*
  * Checks an address against the subnets of this host. The host's only address in a subnet is its
  * own. A second one there, or one without a subnet (/32), may be the VIP of another program.
  */
 static void
-check_subnets(const struct generate_vip *v, const struct ifaddrs *list)
+check_subnets(struct generate_vip *v, const struct generate_found *f, const struct ifaddrs *list)
 {
 	const char *interface = NULL;
 	bool has_another = false;
@@ -155,10 +170,12 @@ check_subnets(const struct generate_vip *v, const struct ifaddrs *list)
 		in_subnet.prefix = count_prefix_bits(&mask);
 		if (in_subnet.prefix > 0 && host_address_check_vip(&in_subnet) != NULL)
 			refuse_address(v, host_address_check_vip(&in_subnet));
-		if (!svip_addr_same(&v->addr, &own))
+		if (!svip_addr_same(&v->addr, &own)) {
 			has_another = true;
-		else if (in_subnet.prefix < 8 * svip_addr_len(&own))
+			note_interface(v, f, a->ifa_name);
+		} else if (in_subnet.prefix < 8 * svip_addr_len(&own)) {
 			interface = a->ifa_name;
+		}
 	}
 	if (interface != NULL && !has_another)
 		generate_fail(text_of("--vip %s", v->text),
@@ -168,19 +185,19 @@ check_subnets(const struct generate_vip *v, const struct ifaddrs *list)
 }
 
 void
-setup_vips_check(const struct setup_vips *all, const struct generate_found *f)
+setup_vips_check(struct setup_vips *all, const struct generate_found *f)
 {
 	struct ifaddrs *list;
 
 	if (getifaddrs(&list) == -1)
 		list = NULL;
-	for (const struct generate_vip *v = all->vip; v < all->vip + all->n; v++) {
-		if (has_redis_at(f, &v->addr))
+	for (struct generate_vip *v = all->vip; v < all->vip + all->n; v++) {
+		if (has_redis_at(f, &all->left_out, &v->addr))
 			refuse_address(
 			    v, "is a host's own address, because Sentinel knows a Redis there");
 		if (generate_has_sentinel_at(f, &v->addr))
 			refuse_address(v, "is a host's own address, because a Sentinel has it");
-		check_subnets(v, list);
+		check_subnets(v, f, list);
 	}
 	if (list != NULL)
 		freeifaddrs(list);

@@ -10,8 +10,9 @@ import subprocess
 import termios
 from pathlib import Path
 
-from cluster import Cluster, program
+from cluster import SENTINEL_PORT, Cluster, program
 from netns import eventually
+from resp import pairs
 
 VIP = "10.77.0.50"
 UID = 777
@@ -99,6 +100,13 @@ class Setup:
         assert (done.returncode, done.stdout) == (status, ""), done
         assert words in done.stderr and len(done.stderr.strip().splitlines()) == 1, done
         assert not self.dir.parent.exists()
+
+
+def wait_for_run_ids(c: Cluster) -> None:
+    """Waits until the first Sentinel has read the INFO of each master, as setup requires."""
+    with c.redis("h1", SENTINEL_PORT) as sentinel:
+        eventually(lambda: all(pairs(m)["runid"] for m in sentinel.call("SENTINEL", "MASTERS")),
+                   "Sentinel knows the masters' run ids", patience=30)
 
 
 def list_settings(conf: str) -> list[str]:

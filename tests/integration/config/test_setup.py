@@ -12,7 +12,7 @@ import subprocess
 import netns
 import pytest
 from cluster import REPO, SENTINEL_PORT, Instance, program
-from setups import UID, VIP, Setup, list_settings
+from setups import UID, VIP, Setup, list_settings, wait_for_run_ids
 
 pytestmark = pytest.mark.root
 THREE = [Instance(name, 6379 + i, (f"10.77.0.{50 + i}",))
@@ -23,7 +23,7 @@ THREE_VIPS = [word for i in THREE for word in ("--vip", f"{i.name}={i.vips[0]}")
 def start_servers(make_cluster, has_user=True, **options):
     c = make_cluster(start=False, probe=False, down_after=30000, **options)
     c.start(svipd=False)
-    c.wait_sentinels()
+    wait_for_run_ids(c)
     return c, Setup(c, has_user=has_user)
 
 
@@ -105,20 +105,62 @@ def test_an_address_that_may_be_right_gets_only_a_note(make_cluster):
         netns.run(c.hosts["h1"].ns, "ip", "address", "add", of_keepalived, "dev", "eth0")
     for vip, note in [("10.77.0.60", "has 10.77.0.60 already"),
                       ("10.77.0.61", "has 10.77.0.61 already"),
-                      ("10.78.0.50", "is not in the subnet")]:
+                      ("10.78.0.50", "is not in the subnet"), ("fd78::50", "is not in the subnet")]:
         done = setup.run("--vip", vip)
         assert note in done.stdout
         setup.assert_accepted(done)
 
 
 @pytest.mark.ci
+def test_an_address_goes_on_the_interface_that_is_in_its_subnet(make_cluster):
+    c, setup = start_servers(make_cluster, hosts=1)
+    netns.ip("link add eth1 type bridge", "address add 10.88.0.11/24 dev eth1 label eth1:a",
+             "address add fd88::11/64 dev eth1", "address add fd77::21/64 dev eth1",
+             ns=c.hosts["h1"].ns)
+    for vip, interface in ("10.88.0.50", "eth1"), ("fd88::50", "eth1"), ("fd77::50", "eth0"):
+        done = setup.run("--vip", vip)
+        assert f"{vip} on {interface}" in done.stdout and "note:" not in done.stdout
+        assert f'interface = "{interface}"' in setup.assert_accepted(done)["svipd.conf"]
+
+
+@pytest.mark.ci
+def test_a_master_that_sentinel_has_not_explored_yet_is_refused(make_cluster):
+    c, setup = start_servers(make_cluster, hosts=1)
+    with c.redis("h1", SENTINEL_PORT) as sentinel:
+        sentinel.call("SENTINEL", "MONITOR", "new", c.address("client"), 6379, 1)
+    setup.assert_refused(setup.run("--vip", f"new={VIP}"), "may not know this master's replicas")
+    setup.assert_refused(setup.run("--vip", f"mymaster={c.address('client')}"), "own address")
+    setup.assert_accepted(setup.run("--vip", f"mymaster={VIP}"))
+
+
+@pytest.mark.ci
+def test_the_printed_copy_can_be_repeated_but_spares_a_host_with_another_key(make_cluster):
+    c, setup = start_servers(make_cluster)
+    step = re.search(r"\(for host.*?^done\)", setup.run().stdout, re.S | re.M)[0]
+    ssh = f"""ssh() {{
+        mkdir -p {c.dir}/$1
+        unshare -m sh -c "mount --bind {c.dir}/$1 '{setup.dir.parent}' && ($2)"
+    }}\n"""
+    assert [setup.run_script(ssh + step).returncode for _ in range(2)] == [0, 0]
+    key = c.dir / "10.77.0.13/svipd/key"
+    assert key.read_text() == setup.read_files()["key"] and describe_access(key) == (0o600, UID)
+    key.write_text(c.key)
+    done = setup.run_script(ssh + step)
+    assert done.returncode == 1 and "not copied to 10.77.0.13" in done.stdout
+    assert key.read_text() == c.key
+
+
+@pytest.mark.ci
 def test_the_comments_of_config_generate_reach_the_terminal(make_cluster):
     c, setup = start_servers(make_cluster)
+    with c.redis("h1", SENTINEL_PORT) as sentinel:
+        sentinel.call("SENTINEL", "SET", "mymaster", "down-after-milliseconds", 4000)
     c.kill_redis("h3")
 
     def warns():
         done = setup.run()
         setup.assert_accepted(done)
+        assert "mymaster: with a timeout of only 4000 ms" in done.stderr
         return "10.77.0.13: Sentinel can't reach its Redis now" in done.stderr
     netns.eventually(warns, "setup names the replica that is down", every=0.5)
 
@@ -271,7 +313,7 @@ def test_no_file_is_replaced_and_a_password_at_its_place_is_used(make_cluster):
     own.chmod(0o400)
     done = setup.run("--redis-password-file", setup.dir / "../svipd/redis.password")
     assert describe_access(own) == (0o400, UID) and describe_access(setup.dir) == (0o755, 0)
-    assert setup.run_script(done.stderr.partition("config apply needs: ")[2]).returncode == 0
+    assert setup.run_script(done.stderr.partition("run: ")[2]).returncode == 0
     assert describe_access(setup.dir) == (0o755, UID)
     assert setup.assert_accepted(done)["redis.password"] == "r3dis\nchanged in May\n"
 

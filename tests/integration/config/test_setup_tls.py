@@ -6,7 +6,7 @@ import shlex
 import pytest
 from certificates import SERVER, openssl, secure
 from cluster import SENTINEL_PORT, program
-from setups import Setup, list_settings
+from setups import Setup, list_settings, wait_for_run_ids
 
 pytestmark = [pytest.mark.ci, pytest.mark.root]
 
@@ -24,6 +24,7 @@ def start_servers(make_cluster):
     c = make_cluster(hosts=1, start=False, probe=False, down_after=30000,
                      redis=SERVER.format(port=6379), sentinel=SERVER.format(port=SENTINEL_PORT))
     secure(c)
+    wait_for_run_ids(c)
     return c, Setup(c, has_user=False)
 
 
@@ -67,11 +68,12 @@ def test_a_common_name_is_used_if_it_works_and_otherwise_the_need_is_named(make_
         c.end("h1", "sentinel")
         c.kill_redis("h1")
         c.start(svipd=False)
+        wait_for_run_ids(c)
     for subject in "/O=Example", "/CN=Redis Server", "/CN=10.77.0.11":
         restart_as(subject)
         for done in generate(setup, *args), setup.run(*args):
             setup.assert_refused(done, "no host name as its common name: svipd needs")
-    for subject, name in ("/CN=*.example.test", ".example.test"), ("/O=A, B/CN=db/C=DE", "db"):
+    for subject, name in ("/CN=*.example.test", ".example.test"), ("/CN=A, B/CN=db/C=DE", "db"):
         restart_as(subject)
         assert f'server-name = "{name}"' in assert_all_accept(c, setup, *args)
 
