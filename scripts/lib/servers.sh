@@ -45,11 +45,17 @@ link_server()
 	ln -s "$(realpath "$1/bin")/$family-check-aof" "$links/"
 }
 
+# fetch_server PACKAGE: installs it unless it is there, and sets "prefix" to its directory.
+fetch_server()
+{
+	prefix=$build/servers/${1%%-*}-${1#*=}
+	[ -x "$prefix/bin/${1%=*}" ] || fetch_package "$1" "$prefix"
+}
+
 fetch_servers()
 {
 	for package in $server_packages; do
-		prefix=$build/servers/${package%%-*}-${package#*=}
-		[ -x "$prefix/bin/${package%=*}" ] || fetch_package "$package" "$prefix"
+		fetch_server "$package"
 		link_server "$prefix"
 	done
 }
