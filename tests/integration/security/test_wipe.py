@@ -11,6 +11,7 @@ import pytest
 from cluster import Instance, program
 from netns import eventually, inside
 from preload import no_asan, preload
+from setups import wait_for_run_ids
 
 pytestmark = no_asan
 
@@ -76,6 +77,7 @@ def test_config_generate_wipes_the_password(svipctl, tmp_path, user):
 def test_setup_wipes_the_passwords_and_the_key(svipctl, make_cluster, tmp_path):
     c = make_cluster(hosts=1, start=False, probe=False)
     c.start(svipd=False)
+    wait_for_run_ids(c)
     options = []
     for server, port in ("redis", 6379), ("sentinel", 26379):
         password = secrets.token_hex(48)
