@@ -19,12 +19,15 @@ from resp import RespError
 from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, needs_systemd, recipes, servers, write
 
 pytestmark = [pytest.mark.root, needs_systemd]
+with_and_without_aclfile = pytest.mark.parametrize("kind", [DefaultUserHost, AclFileHost], ids=["inline", "aclfile"])
 
 
 @pytest.mark.ci
 def test_every_block_and_every_command_with_a_name_of_redis_is_typed_here():
-    source = Path(__file__).read_text() + Path(__file__).with_name("test_runbook.py").read_text()
-    source += (REPO / "tests/lib/procedures.py").read_text()
+    source = "".join(Path(__file__).with_name(f"test_{topic}.py").read_text()
+                     for topic in ("redis_upkeep", "runbook", "host_changes"))
+    for helper in "procedures", "upkeep":
+        source += (REPO / f"tests/lib/{helper}.py").read_text()
     assert untyped("OPERATE.md", source, r"[^`\n]+ \$R-[^`\n]+|sentinel_cli [^`\n]+") == []
     for page in "RUNBOOK.md", "OPERATE.md":
         assert re.findall(r"redis-(?:cli|server|sentinel|check)|/(?:etc|lib)/redis", PAGES[page]) == []
@@ -279,13 +282,18 @@ def test_a_reset_makes_the_sentinels_forget_a_replica_and_a_sentinel(make_cluste
 
 
 @on_hosts
-def test_the_append_only_file_keeps_transactions_although_the_default_user_is_disabled(make_cluster, product):
-    c, h1, h2, h3 = begin(make_cluster, product, redis="")
+@with_and_without_aclfile
+def test_the_append_only_file_keeps_transactions_although_the_default_user_is_disabled(
+        make_cluster, product, kind):
+    c, h1, h2, h3 = begin(make_cluster, product, redis="", kind=kind)
+    call(c, "h1", "ACL", "SETUSER", "admin", "on", ">its-own", "~*", "&*", "+@all")
     for host in h3, h2, h1:  # Only the file of h1 can bring the data back.
         host.sh("systemctl stop svipd $R-sentinel")
-    cli = "$R-cli --no-auth-warning --user sentinel --pass its-own"
+    cli = "$R-cli --no-auth-warning --user admin --pass its-own"
     h1.sh(f"{cli} -e ACL SETUSER default reset")
     h1.type("$R-cli ACL SETUSER default '~*' '&*' +@all", "^OK", own={"$R-cli": cli})
+    if kind is AclFileHost:
+        h1.type("ACL SAVE", "^OK", own={"ACL": f"{cli} ACL"})
     h1.follows("Turn on the append-only file", says="^OK OK exit", own={"$R-cli": cli})
     h1.sh(f"printf '%s\\n' MULTI 'SET a 1' 'SET b 1' EXEC | {cli}; systemctl restart $R-server")
     assert h1.sh(f"{cli} EXISTS old a b").strip() == "3"
@@ -362,9 +370,6 @@ def test_settings_and_the_cluster_key_are_changed(make_cluster, product):
     holder.follows("Leaving svipd", 2)
     holder.follows("Leaving svipd", 2, says="No main process", status=1)
     assert served(c) == holder.name
-
-
-with_and_without_aclfile = pytest.mark.parametrize("kind", [DefaultUserHost, AclFileHost], ids=["inline", "aclfile"])
 
 
 @on_hosts

@@ -1,0 +1,88 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""What the checklist in doc/OPERATE.md says about clocks, max-data-loss and the gateway."""
+
+import re
+import time
+
+import pytest
+from automatic import break_replication
+from cluster import REPO
+from netns import eventually, ip, now
+from procedures import CONF, Host, begin
+from servers import needs_systemd, write
+from upkeep import GUIDE, check_failover, read_section, restart_cluster
+
+CHECKLIST = read_section("Checklist for production")
+
+
+class RoutedHost(Host):
+    """It has the script that the package installs, and the client's host as its gateway."""
+
+    def _install_svipd(self, settings):
+        super()._install_svipd(settings)
+        script = (REPO / "etc/track-gateway").read_text()
+        write(self.usr / "libexec/svipd/track-gateway", script, mode=0o755)
+        (self.root / "etc/alternatives").mkdir(exist_ok=True)
+        (self.root / "etc/alternatives/awk").symlink_to("/usr/bin/mawk")
+        self.change_route("add")
+
+    def change_route(self, verb):
+        ip(f"route {verb} default via {self.c.address('client')}", ns=self.host.ns)
+
+
+@pytest.mark.ci
+def test_the_checklist_does_not_make_redis_wait_for_a_time_server():
+    """With systemd's usual way of doing that, Redis never starts unless a time server answers."""
+    step, = (step for step in re.split(r" \d+\. ", CHECKLIST) if "Synchronise the clocks" in step)
+    assert not re.search(r"\bboot|before Redis|time-sync|-wait", step)
+
+
+@pytest.mark.soak
+@pytest.mark.root
+@needs_systemd
+def test_a_holder_without_a_default_route_hands_over_to_a_host_that_has_one(make_cluster):
+    line, = re.findall("`(track-script = .*?)`", CHECKLIST)
+    c, *hosts = begin(make_cluster, "redis", GUIDE, kind=RoutedHost)
+    h1, h2, h3 = hosts
+    writer = c.writer(rate=20)
+    h1.sh(f"sed '/^vip /i {line}' {CONF} >new.conf")
+    h1.type("svipctl config apply new.conf")
+    h2.change_route("del")
+    h2.reports("no default route")
+    h1.change_route("del")
+    assert c.wait_settled(but=["h1"], patience=120) == "h3"
+    for host in h1, h2:
+        host.change_route("add")
+    for host in hosts:
+        host.type("svipctl wait-ready 300")
+    restart_cluster(c, hosts)
+    check_failover(c, hosts, writer)
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("is_set", [True, False], ids=["as in the example", "not set"])
+def test_max_data_loss_lets_svipd_promote_a_replica_beyond_the_usual_bound(make_cluster, is_set):
+    limit, = re.findall(r'`max-data-loss = (".*?")`[^.]* instead of 2\.3 s', CHECKLIST)
+    c = make_cluster(lease=2, down_after=60000, redis="appendonly yes\n",
+                     settings={"max-data-loss": limit} if is_set else {})
+    assert c.svipctl("h1", "wait-ready", "60", timeout=70).returncode == 0
+    writer = c.writer(rate=20)
+    time.sleep(8)  # The nodes collect a history of the master's offsets.
+    for name in "h2", "h3":
+        break_replication(c, name)
+    since = now()
+    time.sleep(5)  # between the usual bound and the limit
+    killed = c.kill_redis("h1")
+    if is_set:
+        holder = c.wait_settled(but=["h1"], patience=45)
+    else:
+        time.sleep(15)  # svipd would have acted
+        c.start_redis("h1")
+        holder = "h1"
+    writer.wait_writing(patience=60)
+    eventually(lambda: c.holders() == {holder}, c.describe)
+    unreplicated = {number for number, asked, _ in writer.acks() if since < asked < killed}
+    with c.redis(holder) as r:
+        lost = unreplicated & set(writer.missing(r))
+    assert unreplicated
+    assert (c.requested_failovers(), lost) == ((1, unreplicated) if is_set else (0, set()))

@@ -1,0 +1,75 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""The procedures of doc/OPERATE.md that stop or overwrite every Redis must not lose its data."""
+
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from automatic import call
+from netns import eventually
+from procedures import begin, fill, served
+from servers import needs_systemd
+from upkeep import GUIDE, check_failover, read_section, stop_servers, stop_svipd, wait_ready
+
+pytestmark = [pytest.mark.soak, pytest.mark.root, needs_systemd]
+
+ONLY_IN_MEMORY = 'save ""\n'
+
+
+def take_advised_backup(heading, replica):
+    """Takes the backup that a section asks for, and returns its contents."""
+    assert "(#take-a-backup)" in read_section(heading)
+    replica.follows("Take a backup")
+    return max(replica.path("/root").glob("backup-*.rdb")).read_bytes()
+
+
+def test_data_that_is_only_in_memory_survives_a_stop_of_everything(make_cluster):
+    c, *hosts = begin(make_cluster, "valkey", ONLY_IN_MEMORY)
+    h1, h2, h3 = hosts
+    writer = c.writer(rate=20)
+    stop_svipd(c, hosts)
+    h1.path("/root/backup.rdb").write_bytes(take_advised_backup("Stop and start everything", h2))
+    stop_servers(hosts)
+    h1.type("systemctl start $R-sentinel svipd")
+    with ThreadPoolExecutor() as pool:
+        typing = pool.submit(h1.follows, "Restore a backup", says=" restored exit")
+        eventually(lambda: typing.done() or h1.systemctl("is-active", "valkey-server")[0] == 0,
+                   "Redis runs", patience=60, every=0.5)
+        for host in h2, h3:
+            host.sh("systemctl start $R-server $R-sentinel svipd")
+        typing.result()
+    wait_ready(c, hosts)
+    check_failover(c, hosts, writer)
+
+
+def test_a_mistaken_restore_is_undone_without_data_files_or_auto_failover(make_cluster):
+    c, *hosts = begin(make_cluster, "redis", ONLY_IN_MEMORY, auto_failover="off")
+    h1, h2, h3 = hosts
+    call(c, "h1", "SAVE")
+    h1.sh("install -m 0600 /var/lib/$R/dump.rdb backup.rdb")
+    newer = fill(c, "h1", "newer")
+    present = take_advised_backup("Restore a backup", h2)
+    left_out = {f"svipctl auto-failover {verb}\n": "" for verb in ("pause", "resume")}
+    h1.follows("Restore a backup", own=left_out, says=" restored exit")
+    wait_ready(c, hosts)
+    assert [call(c, name, "EXISTS", *newer) for name in c.nodes] == [0] * 3
+    assert h1.sh("grep -rl newer /var/lib/$R || :") == ""
+
+    h1.path("/root/backup.rdb").write_bytes(present)
+    h1.follows("Restore a backup", own=left_out, says=" restored exit")
+    wait_ready(c, hosts)
+    h1.type("svipctl handover mymaster")
+    assert served(c, *newer) != "h1"
+
+
+def test_a_tool_restarts_every_redis_at_once_during_a_pause(make_cluster):
+    c, *hosts = begin(make_cluster, "redis", GUIDE)
+    writer = c.writer(rate=20)
+    hosts[1].type("svipctl auto-failover pause")
+    for host in hosts:
+        host.sh("systemctl stop $R-server")
+    for host in reversed(hosts):
+        host.sh("systemctl start $R-server; sleep 1")  # The master is the slowest.
+    hosts[1].type("svipctl wait-ready 300 && svipctl auto-failover resume")
+    wait_ready(c, hosts)
+    assert (served(c), c.epoch()) == ("h1", 0)
+    check_failover(c, hosts, writer)
