@@ -79,8 +79,7 @@ cause_failover_pending(struct cause *c)
 		return false;
 	c->decisive = true;
 	if (now - f->seen >= REQUEST_SEEN_MS) {
-		cause_next(c,
-		    "bring that Sentinel back; otherwise svipd stops waiting for it in %s",
+		cause_next(c, REQUEST_SILENT_NEXT "; svipd stops waiting for it in %s",
 		    text_age(f->pending_until - now));
 		return cause_say(c,
 		    "%s: the master acknowledges no writes, because they could be lost: Sentinel %s was asked to fail over, may have promoted a replica, and has not told the other Sentinels",
@@ -120,8 +119,7 @@ cause_leader_silent(struct cause *c)
 	if (core_holder(c->core, c->index, now) == -1 ||
 	    report_master(c->report, c->index).epoch != f->epoch)
 		return false;
-	cause_next(c,
-	    "check that Sentinel's process, disk and network, and bring it back; «svipctl history» then shows whether the master has moved, and what was lost");
+	cause_next(c, REQUEST_SILENT_NEXT ", because its return can discard those writes");
 	return cause_say(c,
 	    "%s: Sentinel %s was asked to fail over, no longer answers, and may still move the master: writes that are acknowledged meanwhile would then be lost",
 	    c->conf->name, text_host(&c->set->sentinel[k]));

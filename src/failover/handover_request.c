@@ -230,7 +230,7 @@ fail_without_leader(struct handover *h)
 {
 	h->request.said = NEWS_ABORTED;
 	return handover_fail(h,
-	    "check that Sentinel's process, disk and network; «svipctl status» warns until it answers again",
+	    REQUEST_SILENT_NEXT "; «svipctl status» warns until it answers again",
 	    "%s no longer answers, and may still move the master%s", h->request.name,
 	    handover_is_dead(h) ? ""
 	                        : ": writes that are acknowledged meanwhile would then be lost");

@@ -51,6 +51,10 @@ enum {
 	REQUEST_HOPELESS_MS = 12000,
 };
 
+/* The advice for a leader that no longer answers. It may complete its failover when it returns. */
+#define REQUEST_SILENT_NEXT                                                                        \
+	"before you bring that Sentinel back, follow \"A failover is pending\" in RUNBOOK.md"
+
 /* Why the failover must be cancelled. */
 enum request_fault {
 	REQUEST_FINE,

@@ -469,6 +469,7 @@ STORY(a_change_of_the_configuration_does_not_erase_the_usual_timeout)
 
 #define PROMOTION "sentinel.? > redis.?: SLAVEOF NO ONE"
 #define MAY_MOVE "no longer answers*may still move the master*would then be lost"
+#define TO_RUNBOOK "before you bring that Sentinel back, follow *A failover is pending*RUNBOOK.md"
 
 /* The leader's disk stalls in the even steps, and its process does in the odd ones. */
 SWEEP_BY(a_silent_leader_is_not_taken_for_one_that_has_aborted, 0, 1, 1)
@@ -489,9 +490,10 @@ SWEEP_BY(a_silent_leader_is_not_taken_for_one_that_has_aborted, 0, 1, 1)
 	run(2000);
 	answer = svipctl(A, "handover mymaster progress");
 	SAYS(answer, MAY_MOVE);
+	SAYS(answer, TO_RUNBOOK);
 	SAYS(answer, "!must be allowed");
 	for (int h = A; h <= C; h++)
-		SAYS(svipctl_status(h), "is up; *" MAY_MOVE "*next: *disk");
+		SAYS(svipctl_status(h), "is up; *" MAY_MOVE "*next: " TO_RUNBOOK);
 	freeze_sentinel(silent, false);
 	run(60000);
 	CHECK(healthy());
@@ -530,6 +532,7 @@ SWEEP_BY(a_leader_without_a_svipd_gets_the_long_pause, 0, 2, 1)
 	CHECK(leader() == B);
 	isolate(B);
 	run(8000);
+	SAYS(svipctl_status(A), "next: " TO_RUNBOOK "; svipd stops waiting");
 	heal();
 	run(40000);
 	CHECK(healthy() && lost_writes() == 0);
