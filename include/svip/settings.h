@@ -247,6 +247,7 @@ struct settings {
 	/* The warnings about the file, for `svipctl status`. Only the first are kept. */
 	int n_warnings;
 	char warning[SET_WARNINGS_MAX][SET_WARNING_MAX];
+	bool warning_needs_restart[SET_WARNINGS_MAX]; /* a reload refuses to change its key */
 
 	int n_instances;
 	struct set_instance *instance; /* in the order of the file; owned, see settings_free */

@@ -171,13 +171,22 @@ free_block(struct conf_block *b)
 		free(b->entry[i].value);
 }
 
+static bool
+needs_restart(const char *name)
+{
+	int n, key = conf_key_find(name, CONF_GLOBAL);
+
+	return key != -1 && conf_keys(&n)[key].restart;
+}
+
 static void
 keep_warnings(struct settings *s, const struct conf_report *report)
 {
 	for (const struct conf_message *m = report->message; m < report->message + report->n; m++) {
-		if (m->kind == CONF_WARNING && s->n_warnings++ < SET_WARNINGS_MAX)
-			text_fit(
-			    s->warning[s->n_warnings - 1], SET_WARNING_MAX, conf_message_text(m));
+		if (m->kind != CONF_WARNING || s->n_warnings++ >= SET_WARNINGS_MAX)
+			continue;
+		text_fit(s->warning[s->n_warnings - 1], SET_WARNING_MAX, conf_message_text(m));
+		s->warning_needs_restart[s->n_warnings - 1] = needs_restart(m->key);
 	}
 }
 

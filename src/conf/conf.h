@@ -27,8 +27,9 @@ enum conf_kind {
 
 struct conf_message {
 	enum conf_kind kind;
-	int order; /* the file's position in the order of reading */
-	int line;  /* 0 if the message is not about a line */
+	int order;    /* the file's position in the order of reading */
+	int line;     /* 0 if the message is not about a line */
+	char key[32]; /* the key or block that it is about, or "" */
 	char file[SET_PATH_MAX];
 	/* "key: what is wrong", in printable ASCII. Other characters are written like <U+00A0>. */
 	char text[CONF_TEXT_MAX];

@@ -32,6 +32,7 @@ conf_say(struct conf_loader *l, enum conf_kind kind, struct conf_at at, const ch
 		r->n_left_out++;
 		return;
 	}
+	snprintf(m.key, sizeof(m.key), "%s", at.name ?: "");
 	if (at.name != NULL)
 		used = snprintf(text, sizeof(text), "%.64s: ", at.name);
 	va_start(ap, fmt);

@@ -12,7 +12,12 @@ cause_config_warning(struct cause *c)
 
 	if (c->index >= c->set->n_warnings)
 		return false;
-	cause_next(c, "unless that is intended, correct it; then: «svipctl reload»");
+	if (c->set->warning_needs_restart[c->index])
+		cause_next(c,
+		    "unless that is intended, correct it on every host, and restart svipd "
+		    "as described under \"Change the configuration\" in OPERATE.md");
+	else
+		cause_next(c, "unless that is intended, correct it; then: «svipctl reload»");
 	return cause_say(c, "%s%s", c->set->warning[c->index],
 	    c->index == SET_WARNINGS_MAX - 1 && more > 0
 	        ? text_of(" (svipd -t shows %d more warning%s)", more, more > 1 ? "s" : "")
