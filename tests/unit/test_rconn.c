@@ -14,6 +14,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -285,6 +286,7 @@ struct client {
 	struct rconn *conn;
 	struct ev_timer watchdog;
 	pid_t server;
+	uint16_t port;
 	enum deed at_up, at_answer, at_message, at_down;
 	svip_ms connect_ms; /* 0: LONG_MS */
 	int ups, answers, nulls, skipped, messages, downs;
@@ -332,6 +334,36 @@ ask(struct client *c)
 	return rc;
 }
 
+/* rconn does not reveal its descriptor, so look for the one that is connected to this port. */
+static int
+find_socket(uint16_t port)
+{
+	for (int fd = 0; fd < FD_SETSIZE; fd++) {
+		struct sockaddr_in in = { 0 };
+		socklen_t len = sizeof(in);
+
+		if (getpeername(fd, (struct sockaddr *)&in, &len) == 0 &&
+		    in.sin_family == AF_INET && ntohs(in.sin_port) == port)
+			return fd;
+	}
+	return -1;
+}
+
+/* Once the server has exited, the first write causes a reset, and the second one then fails. */
+static void
+ask_dead_server(struct client *c)
+{
+	struct pollfd reset = { .fd = find_socket(c->port), .events = POLLHUP };
+
+	assert_int_not_equal(reset.fd, -1);
+	/* libev's default loop may have reaped the server already. */
+	assert_true(waitpid(c->server, NULL, 0) == c->server || errno == ECHILD);
+	c->server = 0;
+	deed(c, DO_ASK);
+	assert_int_equal(poll(&reset, 1, LONG_MS), 1);
+	deed(c, DO_ASK);
+}
+
 static void
 deed(struct client *c, enum deed what)
 {
@@ -354,11 +386,7 @@ deed(struct client *c, enum deed what)
 		rconn_flush(c->conn);
 		return;
 	case DO_ASK_THE_DEAD:
-		for (int i = 0; i < 2; i++) {
-			usleep(100000);
-			assert_int_equal(ask(c), 0);
-			rconn_flush(c->conn);
-		}
+		ask_dead_server(c);
 		return;
 	case DO_WAIT_TWICE:
 		assert_int_equal(ask(c), 0);
@@ -447,6 +475,7 @@ client_open(struct client *c, uint16_t port, const struct set_auth *auth, svip_m
 		.command_ms = command_ms };
 
 	assert_true(svip_addr_parse("127.0.0.1", &conf.addr));
+	c->port = port;
 	c->loop = ev_default_loop(0);
 	ev_timer_init(&c->watchdog, on_watchdog, WATCHDOG_S, 0.0);
 	c->watchdog.data = c;
