@@ -8,6 +8,8 @@
 #include "search.h"
 
 enum { SERVED_MS = 100 };
+/* svipd may need so long to see that a master has loaded its data, and to pause it. */
+enum { LOAD_SEEN_MS = 50 + TICK_MS };
 enum { FIRST_CLIENT, BYPASSING_CLIENT };
 
 /* A failover, as it was when its leader began it. */
@@ -289,6 +291,24 @@ reaches_majority(int h)
 	return sentinels > world->n_hosts / 2;
 }
 
+/* Follows a master that has restarted, for as long as its node has no VIP. */
+static void
+watch_restarted_master(void)
+{
+	struct takeover *t = &ledger->next;
+	const struct redis *r = &world->redis[t->from];
+	const struct client *c = &world->client[BYPASSING_CLIENT];
+	int64_t loaded = MAX(r->started, r->loading_until);
+
+	if (!r->running || r->run_id == ledger->server_run_id || holder() == t->from)
+		return;
+	if (!reaches_majority(t->from))
+		t->no_majority_ms = (int)MAX(world_ms() - loaded, 0);
+	if (t->bypassed_after_ms == 0 && c->server == t->from &&
+	    c->acknowledged > loaded + LOAD_SEEN_MS)
+		t->bypassed_after_ms = (int)(c->acknowledged - loaded);
+}
+
 /* A svipd remembers that a majority has named its node, but only until it ends. */
 static void
 track_named_node(int m)
@@ -366,6 +386,7 @@ on_tick(int ticks)
 	world_after(TICK_MS * 1000, on_tick, ticks + 1);
 	if (m != NOBODY)
 		watch_master(m);
+	watch_restarted_master();
 	track_named_node(m);
 	if (!ledger_client_is_served()) {
 		ledger->outcome.outage_ms += TICK_MS;

@@ -210,6 +210,9 @@ struct takeover {
 	bool source_named;          /* a majority of the Sentinels had named the previous server */
 	bool source_lost_data;      /* a master had restarted without some writes */
 	int copied_after_ms;        /* a replica had its data so long after its load; 0: none had */
+	/* If `from` has restarted, these count from its load, and only while it has no VIP: */
+	int bypassed_after_ms; /* until the first write that a pause could have held; 0: none */
+	int no_majority_ms;    /* until it reached a majority of the Sentinels */
 	/* A write of `from`. It is not in `lost`, but svipd cannot see whether a reply arrives. */
 	bool lost_unacknowledged;
 	uint32_t first_id, last_id; /* of the writes that were sent in this term of `from` */

@@ -3,6 +3,14 @@
  * course. If svipd learns to prevent one, remove its story together with its exception. */
 #include "search.h"
 
+/* Three hosts with auto-failover, and otherwise the defaults of Redis, Sentinel and svipd. */
+#define USUAL_CLUSTER                                                                              \
+	.hosts = 3, .priority = { 100, 100, 100 }, .backlog_bytes = 1 << 20,                       \
+	.backlog_ttl_s = 3600, .down_after_ms = 30000, .failover_timeout_ms = 180000,              \
+	.lease_ms = 2000, .poll_ms = 400, .heartbeat_ms = 500, .guard_ms = 60,                     \
+	.after_ms = DEFAULT_AFTER_MS, .expedite_ms = 300, .auto_failover = true,                   \
+	.hold_writes = true, .handover_on_stop = true, .consent = true
+
 /*
  * All hosts lose power. A persists nothing, B has a snapshot, and C has an append-only file. With
  * at 1, B has such a file too, and nothing needs an exception.
@@ -10,24 +18,9 @@
 SWEEP_BY(a_snapshot_is_preferred_to_a_newer_aof_only_with_three_kinds_of_disks, 0, 1, 1)
 {
 	const struct schedule s = { .one_fault = true,
-		.hosts = 3,
+		USUAL_CLUSTER,
 		.disk = { EMPTY, at == 0 ? SNAPSHOT : AOF, AOF },
-		.priority = { 100, 100, 100 },
 		.load_ms = 3000,
-		.backlog_bytes = 1 << 20,
-		.backlog_ttl_s = 3600,
-		.down_after_ms = 30000,
-		.failover_timeout_ms = 180000,
-		.lease_ms = 2000,
-		.poll_ms = 400,
-		.heartbeat_ms = 500,
-		.guard_ms = 60,
-		.after_ms = DEFAULT_AFTER_MS,
-		.expedite_ms = 300,
-		.auto_failover = true,
-		.hold_writes = true,
-		.handover_on_stop = true,
-		.consent = true,
 		.n_events = 1,
 		.event = { { .kind = POWER_LOSS, .hosts = BIT(3) - 1, .lasts_ms = 3000 } } };
 
@@ -84,4 +77,47 @@ SWEEP_BY(a_raised_auto_failover_after_excuses_only_its_own_wait, 33000, 33001, 1
 	rule_no_harm(&s, &with, &alone);
 	verdict_end(&s, "", true);
 	CHECK(verdict_failures() == (at > 18000 + 15000));
+}
+
+/* The master restarts empty, and the Sentinels return about 22 s later. */
+static const struct schedule late_sentinels = { USUAL_CLUSTER, .load_ms = 300, .bypass = true,
+	.n_events = 2,
+	.event = { { .kind = SENTINEL_CRASH, .hosts = BIT(3) - 1, .lasts_ms = 28000 },
+	    { .kind = REDIS_CRASH, .hosts = BIT(A), .at = 6000, .lasts_ms = 200 } } };
+
+/* With at 1, no client bypasses the VIP. With at 2, the Sentinels return within 10 s. */
+SWEEP_BY(a_client_that_bypasses_the_vip_late_in_the_wait_keeps_a_stale_master, 0, 2, 1)
+{
+	struct schedule s = late_sentinels;
+
+	s.bypass = at != 1;
+	if (at == 2)
+		s.event[0].lasts_ms = 12000;
+	CHECK(verdict_init("most-data", false, false));
+	verdict_begin(&s);
+	play_schedule(&s);
+	verdict_end(&s, "", true);
+	CHECK(verdict_failures() == 0 && verdict_exceptions(WAIT_BYPASSED) == (at == 0));
+}
+
+/* Only the first of these restarts is excused. Each of the others lacks one condition. */
+SWEEP_BY(a_bypassing_write_excuses_a_stale_master_only_after_10_s_without_sentinels, 0, 4, 1)
+{
+	static const struct takeover restarts[] = {
+		{ .no_majority_ms = 20000, .bypassed_after_ms = 20100 },
+		{ .no_majority_ms = 20000 },
+		{ .no_majority_ms = 20000, .bypassed_after_ms = 9000 },
+		{ .no_majority_ms = 9000, .bypassed_after_ms = 20100 },
+		{ .no_majority_ms = 20000, .bypassed_after_ms = 20100, .copied_after_ms = 15000 },
+	};
+	static struct outcome o;
+
+	start(.cold = true);
+	o.takeover[0] = restarts[at];
+	o.takeover[0].lost = 1000;
+	CHECK(verdict_init(NULL, false, false));
+	verdict_begin(&late_sentinels);
+	rule_restart(&late_sentinels, &o);
+	verdict_end(&late_sentinels, "", true);
+	CHECK(verdict_failures() == (at != 0) && verdict_exceptions(WAIT_BYPASSED) == (at == 0));
 }
