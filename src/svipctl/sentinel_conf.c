@@ -152,15 +152,19 @@ predates_valkey_quoting(const char *version)
 static bool
 saves_wrongly(const struct sentinel_conf_server *server, const char *value)
 {
-	if (server->valkey && !predates_valkey_quoting(server->version))
+	bool needs_quotes = *value == '\0' || strpbrk(value, " \t\r\n\"'") != NULL;
+
+	if (server->version[0] == '\0')
 		return false;
-	if (is_at_most(server, "7.0.15", "9.1.0"))
-		return *value == '\0' || strpbrk(value, " \t\r\n\"'") != NULL;
+	if (server->valkey)
+		return needs_quotes && predates_valkey_quoting(server->version);
+	if (strverscmp(server->version, "7.0.15") <= 0)
+		return needs_quotes;
 	for (const char *p = value; *p != '\0'; p++) {
 		if (*p <= ' ' || *p > '~' || *p == '"' || *p == '\\')
 			return false; /* Redis 8.8 quotes such a value */
 	}
-	return is_at_most(server, "8.8.0", "9.1.0") &&
+	return strverscmp(server->version, "8.8.0") <= 0 &&
 	       (*value == '\0' || strchr(value, '\'') != NULL);
 }
 
