@@ -162,15 +162,15 @@ restart_is_intact(int instance)
 }
 
 /*
- * Leaves Redis alone after YOUNG_S. Clients that bypass the VIP may then write, so the check must
- * begin anew.
+ * Leaves Redis alone after RESTART_YOUNG_S. Clients that bypass the VIP may then write, so the
+ * check must begin anew.
  */
 static void
 postpone_if_due(int instance)
 {
 	struct restart_check *c = &master_of(instance)->restart;
 
-	if (clock_ms() - c->hopeful > YOUNG_S * 1000) {
+	if (clock_ms() - c->hopeful > RESTART_YOUNG_S * 1000) {
 		c->loading = false;
 		restart_enter(instance, RESTART_POSTPONED);
 	}

@@ -13,7 +13,7 @@
 
 enum {
 	SAMPLE_MS = 200, /* how often a stale master that is not paused is asked for new writes */
-	/* Replaces STALE_MS while every attempt at that failover fails. */
+	/* Replaces RESTART_WAIT_MS while every attempt at that failover fails. */
 	REFUSED_MS = 3000,
 };
 
@@ -58,14 +58,14 @@ static bool
 renew_and_check_deadlines(int instance, svip_ms now)
 {
 	struct restart_check *c = &master_of(instance)->restart;
-	svip_ms limit_ms = c->tilted ? 2 * STALE_MS : STALE_MS;
+	svip_ms limit_ms = c->tilted ? 2 * RESTART_WAIT_MS : RESTART_WAIT_MS;
 
 	/* A pending failover is waited for beyond the limit, but no further one is. */
 	if (tracker_is_pending(&slot_of(instance)->tracker, now))
 		c->since = max_ms(c->since, now - limit_ms + TRIGGER_RETRY_MS);
 	/* A failover of Sentinel's own may have to outlast a TILT, too. */
 	if (context_may_be_replaced(instance))
-		limit_ms = 2 * STALE_MS;
+		limit_ms = 2 * RESTART_WAIT_MS;
 	renew_hope(instance, now);
 	return now - c->since < limit_ms && now - c->hopeful < REFUSED_MS;
 }

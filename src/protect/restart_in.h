@@ -7,11 +7,7 @@
 #include "ipc/slot.h"
 #include "restart_check.h"
 
-enum {
-	COMPARE_MS = 1000, /* limit for getting the list of replicas and their answers */
-	STALE_MS = RESTART_WAIT_MS,
-	YOUNG_S = RESTART_YOUNG_S,
-};
+enum { COMPARE_MS = 1000 }; /* limit for getting the list of replicas and their answers */
 
 /* ---- restart_step.c ---- */
 

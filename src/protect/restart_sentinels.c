@@ -77,7 +77,7 @@ restart_update_wait_for_sentinels(int instance, svip_ms now)
 	bool must_serve =
 	    context_holds(instance) && context_get()->set->on_quorum_loss == SET_LOSS_HOLD;
 	bool waits = !c->intact && !must_serve && restart_has_lost_majority(instance, now) &&
-	             now - c->loaded < STALE_MS;
+	             now - c->loaded < RESTART_WAIT_MS;
 	/* A shorter wait may be that of a svipd that has just started, and has yet to hear them. */
 	bool has_lasted = now - c->loaded > COMPARE_MS;
 

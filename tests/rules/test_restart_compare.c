@@ -58,7 +58,7 @@ TABLE(restart_compare_with_replicas, restart_start_comparing,
 	    answer->data.loading = slot_of(0)->restart.data.was_empty = true,
 	    result == RESTART_TRUSTED && !fixture.effects.logged);
 	ROW(3, "no Sentinel answers", lose_majority(), result == RESTART_COMPARING);
-	ROW(3, "that has lasted", (lose_majority(), restart_wait_for(YOUNG_S * 1000 + 1)),
+	ROW(3, "that has lasted", (lose_majority(), restart_wait_for(RESTART_YOUNG_S * 1000 + 1)),
 	    result == RESTART_POSTPONED);
 	ROW(4, "it may be starting", answer->answered = false, result == RESTART_COMPARING);
 	ROW(4, "its time is up", (answer->answered = false, restart_wait_for(PLAN_PATIENCE_MS)),

@@ -31,8 +31,9 @@ TABLE(restart_await_replacement, start_stale,
 	    result == RESTART_STALE && !fixture.effects.dropped_replicas);
 	ROW(2, "it may be named by a host name", name_unresolved_master(),
 	    result == RESTART_STALE && fixture.effects.dropped_replicas);
-	ROW(3, "it is still named", restart_wait_for(STALE_MS),
+	ROW(3, "it is still named", restart_wait_for(RESTART_WAIT_MS),
 	    result == RESTART_TRUSTED && fixture.effects.noted_loss);
-	ROW(3, "another master is named", (restart_wait_for(STALE_MS), restart_name_other_master()),
+	ROW(3, "another master is named",
+	    (restart_wait_for(RESTART_WAIT_MS), restart_name_other_master()),
 	    result == RESTART_TRUSTED && !fixture.effects.noted_loss);
 }
