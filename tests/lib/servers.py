@@ -44,6 +44,16 @@ def write(path, text, uid=0, gid=0, mode=0o644):
         os.chown(each, uid, gid)
 
 
+def install_drop_ins(directory: Path, source: Path = REPO) -> None:
+    """Replaces svipd's drop-ins in a directory of units with those that `source` would install."""
+    for old in directory.glob("*.service.d/svipd-stop.conf"):
+        old.unlink()
+    units = re.search(r"^drop_in_units = (.*)", (source / "etc/local.mk").read_text(), re.M)
+    for unit in units[1].split() if units else ():  # older releases have them only for templates
+        write(directory / f"{unit}.service.d/svipd-stop.conf",
+              (source / "etc/stop-order.conf").read_text())
+
+
 def add_missing_libraries(system: Path, usr: Path) -> None:
     """Copies into `usr` those libraries of this machine that svipd needs, and that another Debian lacks."""
     needed = subprocess.check_output(["ldd", program("svipd"), program("svipctl")], text=True)
@@ -100,7 +110,7 @@ class Server(Machine):
             path.write_text(re.sub("^svipd:.*\n", "", path.read_text(), flags=re.M) + line)
         write(self.root / "etc/systemd/system/svipd.service", unit)
         shutil.copy(Path(program("svipd")).parent / "etc/svipd-stop.service", self.root / "etc/systemd/system")
-        write(self.root / "etc/systemd/system/redis-sentinel.service.d/svipd-stop.conf", (REPO / "etc/stop-order.conf").read_text())
+        install_drop_ins(self.root / "etc/systemd/system")
         write(self.root / "etc/svipd/key", self.c.key + "\n", UID, UID, 0o600)
         text = self.c.config(key_file='"/etc/svipd/key"', user=None, group=None, log_level=None, **{"lease": None, **settings})
         write(self.root / "etc/svipd/svipd.conf", text, UID, UID)

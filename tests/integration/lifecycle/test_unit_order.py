@@ -13,7 +13,7 @@ from check_notes import cure, notes
 from cluster import RELEASES, REPO, SENTINEL_PORT, program
 from netns import eventually
 from preload import build
-from servers import Server, needs_systemd, write
+from servers import Server, install_drop_ins, needs_systemd, write
 
 # The master is always the distribution's Redis, whose snapshot a replica with Redis 6.2 cannot load.
 pytestmark = [pytest.mark.root, pytest.mark.redis7, needs_systemd]
@@ -26,14 +26,6 @@ NAMED_ALIASES = "1.5.0"  # the last release whose svipd-stop.service names alias
 ALIASES = {"redis.service", "valkey.service", "sentinel.service", "redis-sentinel.service"}
 
 
-def install_drop_ins(host, source=REPO):
-    """Replaces the drop-ins for Redis and Sentinel with those that `make install` takes from this source tree."""
-    host.sh(f"rm -f {UNITS}/*.service.d/svipd-stop.conf")
-    units = re.search(r"^drop_in_units = (.*)", (source / "etc/local.mk").read_text(), re.M)
-    for unit in units[1].split() if units else ():  # older releases have them only for templates
-        write(host.path(f"{UNITS}/{unit}.service.d/svipd-stop.conf"), (source / "etc/stop-order.conf").read_text())
-
-
 def begin(make_cluster):
     """Only h1, which has the master, runs systemd."""
     c = make_cluster(start=False, lease=8.0, down_after=30000)
@@ -43,8 +35,7 @@ def begin(make_cluster):
     for start in c.start_redis, c.start_sentinel, c.start_svipd:
         for name in "h2", "h3":
             start(name)
-    install_drop_ins(h1)
-    h1.sh("systemctl daemon-reload; svipctl wait-ready 90")
+    h1.sh("svipctl wait-ready 90")
     return c, h1
 
 
@@ -65,7 +56,7 @@ def install(host, release):
     host.sh(f"rm {UNITS}/svipd*.service")
     for unit in build.glob("etc/svipd*.service"):
         shutil.copy(unit, host.path(UNITS))
-    install_drop_ins(host, build if release else REPO)
+    install_drop_ins(host.path(UNITS), build if release else REPO)
     host.sh(f"sed -Ei 's,/usr/\\S*(sbin|libexec/svipd)/,{directory}/,g' {UNITS}/svipd*.service\n"
             "systemctl daemon-reload; systemctl try-restart svipd; svipctl wait-ready 90")
 
