@@ -9,7 +9,7 @@ from pathlib import Path
 
 from cluster import REPO, program
 
-VERSION = "1.5.0"
+VERSION = "1.5.1"
 
 
 def default_folder():
