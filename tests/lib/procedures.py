@@ -4,6 +4,7 @@
 import re
 import shlex
 import textwrap
+from collections.abc import Callable
 from contextlib import contextmanager
 
 import netns
@@ -25,9 +26,14 @@ def blocks_in(text):
     return [textwrap.dedent(block).strip() for block in re.findall(r"```sh\n(.*?)\n *```", text, re.S)]
 
 
+def read_section(heading: str) -> str:
+    title = f"# {heading}\n"
+    section, = (page.split(title)[1] for page in PAGES.values() if title in page)
+    return section.split("\n##")[0]
+
+
 def blocks_of(heading):
-    section, = (page.split(f"# {heading}\n")[1] for page in PAGES.values() if f"# {heading}\n" in page)
-    return blocks_in(section.split("\n##")[0])
+    return blocks_in(read_section(heading))
 
 
 PREAMBLE = blocks_in(PAGES["RUNBOOK.md"])[0]
@@ -52,9 +58,14 @@ def untyped(page, source, inline):
     return [command for command in commands + blocks if f'"{command}"' not in source and command not in followed]
 
 
+def needs_hosts(test: Callable) -> Callable:
+    """Marks a test that boots hosts, and chooses their products itself."""
+    return pytest.mark.soak(pytest.mark.root(needs_systemd(test)))
+
+
 def on_hosts(test):
     """Runs a test on Redis and on Valkey."""
-    return pytest.mark.soak(pytest.mark.root(needs_systemd(pytest.mark.parametrize("product", ["redis", "valkey"])(test))))
+    return needs_hosts(pytest.mark.parametrize("product", ["redis", "valkey"])(test))
 
 
 class Host(Server):
