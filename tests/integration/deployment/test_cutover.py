@@ -4,82 +4,27 @@ two hosts that have a VIP or answer for it."""
 
 import json
 import re
-import shutil
 import subprocess
-from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from cluster import REPO, SENTINEL_PORT, Instance
+from cluster import REPO
+from keepalived import DRY_RUN, OTHER_VIP, SWITCHED, VIP, check_script, managers, start_keepalived
+from migrations import install_everywhere, start_two_masters
 from netns import eventually, now
 from playbooks import Ansible, needs_ansible
-from servers import REDIS_PASSWORD, built, debians, needs_systemd, recipes, write
+from servers import debians, needs_systemd, recipes, write
 
 pytestmark = pytest.mark.auto_failover_off
 
-VIP, OTHER_VIP = "10.77.0.50", "10.77.0.51"
 SWITCH = REPO / "etc/ansible/roles/svipd/files/keepalived-switch"
 OBSERVE = "-e", '{"svipd_settings": {"observe": "on"}}'
 
-# The usual setup: the master's host gets a higher priority, and any other host takes the address if that one stops.
-KEEPALIVED = """
-vrrp_script master_{port} {{
-    script "/etc/keepalived/is-master {port}"
-    interval 1
-    timeout 10
-    fall 3
-    weight 50
-}}
-vrrp_instance redis_{port} {{
-    interface eth0
-    virtual_router_id {router}
-    priority {priority}
-    virtual_ipaddress {{
-        {vip}
-    }}
-    track_script {{
-        master_{port}
-    }}
-}}
-"""
 # svipd starts only while it observes.
 BROKEN = "[Service]\nRestart=no\nExecStartPre=grep -q ^observe /etc/svipd/svipd.conf\n"
 
 
 def with_hosts(test):
     return pytest.mark.soak(needs_systemd(needs_ansible(test)))
-
-
-def check_script(host, answer="master"):
-    write(host.path("/etc/keepalived/is-master"), f"#!/bin/sh\nREDISCLI_AUTH={REDIS_PASSWORD} redis-cli -p $1 role | grep -qx {answer}\n", mode=0o755)
-
-
-def start_keepalived(c, hosts, masters):
-    """masters: the host of each instance's master."""
-    for number, host in enumerate(hosts.values()):
-        check_script(host)
-        write(host.path("/etc/keepalived/keepalived.conf"), "include conf.d/*.conf\n")
-        for instance in c.instances:
-            write(host.path(f"/etc/keepalived/conf.d/{instance.name}.conf"),
-                  KEEPALIVED.format(port=instance.port, router=instance.port % 100, priority=100 + number, vip=instance.vips[0]))
-    # One host first: a keepalived that gives way to a higher priority does so only after the other has added the address.
-    first = masters[0]
-    hosts[first].sh("systemctl enable --now keepalived")
-    eventually(lambda: c.holders(VIP) == {first}, "keepalived has the VIP", patience=60)
-    for instance, master in zip(c.instances, masters):
-        if master != first:
-            c.observer.excuse(master, instance.vips[0], "keepalived preempts")
-    for host in hosts.values():
-        host.sh("systemctl enable --now keepalived")
-    eventually(lambda: [c.holders(i.vips[0]) for i in c.instances] == [{m} for m in masters], "each VIP is at its master", patience=60)
-
-
-def managers(c, hosts):
-    """Returns each different state of the hosts: whether keepalived is enabled and active, and svipd's observe and maintenance."""
-    return {(*host.sh("systemctl is-enabled keepalived || :; systemctl is-active keepalived || :").split(),
-             *(c.status(name)[key] for key in ("observe", "maintenance"))) for name, host in hosts.items()}
-
-
-DRY_RUN, SWITCHED = {("enabled", "active", True, False)}, {("disabled", "inactive", False, False)}
 
 
 def pause(writer, since):
@@ -89,12 +34,7 @@ def pause(writer, since):
 
 def with_package(c, hosts):
     """Installs the package on all hosts at once, which is much quicker than install.yml. Returns the control node."""
-    package = built("deb/svipd_*.deb")
-    for host in hosts.values():
-        shutil.copy(package, host.path("/root/svipd.deb"))
-    with ThreadPoolExecutor() as pool:
-        list(pool.map(lambda host: host.sh("dpkg -i svipd.deb", timeout=300), hosts.values()))
-    return c.add(Ansible(c, hosts, package))
+    return c.add(Ansible(c, hosts, install_everywhere(hosts)))
 
 
 def configure(ansible, *options, **expected):
@@ -137,8 +77,9 @@ def test_dry_run_cutover_and_rollback(make_cluster, record):
     assert configure(ansible, *OBSERVE) == 0
 
     since = now()
-    standby, holder, finish = recipes("MIGRATE.md", "From keepalived")[-3:]
-    for script, names in ((standby, hosts.keys() - {master}), (holder, [master]), (finish, hosts)):
+    standby, holder, finish, check = recipes("MIGRATE.md", "From keepalived")
+    for script, names in ((standby, hosts.keys() - {master}), (holder, [master]), (finish, hosts),
+                          (check, hosts)):
         for name in names:
             hosts[name].sh(script)
     gap = pause(writer, since)
@@ -212,18 +153,21 @@ def test_refusals_and_failures(make_cluster, record):
     writer.wait_writing()
     assert not [name for name in hosts if c.status(name)["observe"]]
 
+    # The other way out of that failure: keepalived is repaired, and the rollback is repeated.
+    since = now()
+    assert "so svipd manages the VIP again" in ansible.play("rollback.yml", fails=True)
+    eventually(lambda: c.instance(master)["holding"], "svipd has the VIP again")
+    hosts[master].sh("rm -r /etc/systemd/system/keepalived.service.d; systemctl daemon-reload")
+    ansible.play("rollback.yml")
+    writer.wait_writing()
+    assert managers(c, hosts) == DRY_RUN and c.holders() == {master}
+    with c.redis(master) as r:
+        assert writer.lost(r, since) == 0
+
 
 @with_hosts
 def test_two_masters_on_different_hosts(make_cluster, record):
-    c, hosts = debians(make_cluster, instances=[Instance(), Instance("other", 6380, (OTHER_VIP,))])
-    for name, host in hosts.items():
-        write(host.path("/root/other.conf"), f"port 6380\nbind *\nsave ''\nrequirepass {REDIS_PASSWORD}\nmasterauth {REDIS_PASSWORD}\n"
-              + f"replicaof {c.address('h2')} 6380\n" * (name != "h2"))
-        host.sh("systemd-run redis-server /root/other.conf")
-    for name in hosts:
-        with c.redis(name, SENTINEL_PORT) as s:
-            s.call("SENTINEL", "MONITOR", "other", c.address("h2"), 6380, 2)
-            s.call("SENTINEL", "SET", "other", "auth-pass", REDIS_PASSWORD)
+    c, hosts = start_two_masters(make_cluster, OTHER_VIP)
     start_keepalived(c, hosts, ["h1", "h2"])
     ansible = with_package(c, hosts)
     with open(ansible.dir / "inventory.yml", "a") as inventory:
