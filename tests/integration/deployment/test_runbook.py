@@ -10,19 +10,24 @@ from pathlib import Path
 import pytest
 from automatic import break_replication, call, causes, firewall, info
 from certificates import Authority
-from cluster import SENTINEL_PORT
+from cluster import REPO, SENTINEL_PORT
 from netns import eventually
-from procedures import (CONF, SAFE, DefaultUserHost, Host, begin, fill, on_hosts, password_steps,
-                        served, start_again, untyped, whole_again)
+from procedures import (CONF, SAFE, DefaultUserHost, Host, begin, fill, needs_hosts, on_hosts,
+                        password_steps, served, start_again, untyped, whole_again)
 from readme_steps import at_a_terminal, follow_the_readme, here, package_for
 from resp import pairs
+from runbook import Entry, append_zeros, copy_for_rescue, read_copy, read_kept_keys
 from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, Bare, Protected, Server, recipes, write
+from upkeep import copy_files
+
+WITHOUT_PAUSE = {"svipctl auto-failover pause": "", "svipctl auto-failover resume": ""}
 
 
 @pytest.mark.ci
-def test_every_command_of_the_runbook_is_typed_here():
-    inline = r"(?:svipctl|svipd(?= -)|systemctl|journalctl|\$R-cli|sentinel_cli|tail|ip|ping|arping|env|timeout) [^`]+"
-    assert untyped("RUNBOOK.md", Path(__file__).read_text(), inline) == []
+def test_every_command_of_the_runbook_is_typed_by_a_test():
+    inline = r"(?:svipctl|svipd(?= -)|systemctl|journalctl|\$R-cli|sentinel_cli|tail|ip|ping|arping|env|timeout|cp|nft) [^`]+"
+    files = [*Path(__file__).parent.glob("test_runbook*.py"), REPO / "tests/lib/runbook.py"]
+    assert untyped("RUNBOOK.md", "".join(map(Path.read_text, files)), inline) == []
 
 
 @on_hosts
@@ -112,6 +117,7 @@ def test_the_replicas_have_priority_0_and_one_misses_the_failover(make_cluster, 
     h2.type("svipctl handover mymaster --force")
     assert served(c) == "h2"
     h3.reports("still follows a former master")
+    assert "old" in read_kept_keys(h3, Entry("A replica follows a former master").keep_copy(h3))
     h3.repeats("A replica follows a former master", says="^OK.* OK exit")
     eventually(lambda: call(c, "h3", "GET", "probe") and "replica-stranded" not in causes(c, "h3"), "h3 follows h2")
     call(c, "h3", "ACL", "SETUSER", "sentinel", "+@all")
@@ -152,19 +158,6 @@ def test_a_failover_is_pending_and_then_overdue(make_cluster, product):
         for command in "ACL SETUSER svipd +@all", "SENTINEL FLUSHCONFIG":
             host.enters_at_sentinel(command, "", SENTINEL_PASSWORD)
     start_again(c, (h1, h2, h3))
-
-
-def copy_for_rescue(host):
-    copy = re.search(r"the copy is in (\S+)", host.follows("Rescue writes from a former master"))[1]
-    eventually(lambda: "eady to accept connections" in host.path(f"{copy}/log").read_text(), "the private Redis has loaded the copy")
-    return copy
-
-
-def read_copy(host, copy):
-    """Returns the keys, and stops the private Redis."""
-    keys = host.type("env -u REDISCLI_AUTH $R-cli -s $copy/socket --scan", own={"$copy": copy}).split()
-    host.type("env -u REDISCLI_AUTH $R-cli -s $copy/socket SHUTDOWN NOSAVE", own={"$copy": copy})
-    return keys
 
 
 @on_hosts
@@ -218,8 +211,10 @@ def test_a_stalled_replica_a_wrong_bind_and_a_master_that_hangs(make_cluster, pr
 
     master.sh("systemctl kill -s STOP $R-server")
     h1.reports("is DOWN.*does not answer")
+    Entry("The VIP is down").type(master, "cp -a /var/lib/$R /root/rescue-$(date +%s)")
     h1.type("svipctl handover mymaster --force")
     assert served(c, "big") != master.name
+    assert "big" in read_kept_keys(master, "/root/rescue-??????????")
 
 
 @on_hosts
@@ -260,14 +255,6 @@ def test_the_alerts_about_one_node(make_cluster, product):
     h2.sh("openssl s_client -connect 127.0.0.1:6380 2>/dev/null | openssl x509 -checkend 1209600")
 
 
-def copy_files(source, target, command):
-    """In place of ssh, a script checks that the right host is reached, and the test delivers the command and its input."""
-    source.stands_in("ssh", f'[ $1 = {target.host.ip4} ]; ping -qc 1 $1; shift; echo "$* <input" >command; cat >input\n')
-    command()
-    shutil.copy(source.path("/root/input"), target.path("/root/input"))
-    target.sh(source.path("/root/command").read_text())
-
-
 @on_hosts
 @pytest.mark.parametrize("how", ["old master first", "old master last", "new machines"])
 def test_two_hosts_are_lost_and_come_back(make_cluster, product, how):
@@ -288,7 +275,11 @@ def test_two_hosts_are_lost_and_come_back(make_cluster, product, how):
         assert served(c, *keys) == "h2"
     keys += fill(c, "h2", "alone")
 
+    back = []
     for host in (h1, h3) if how == "old master first" else (h3, h1):
+        own = {"10.0.0.11": c.address(host.name)}
+        for other in back:
+            other.type("ip route replace blackhole 10.0.0.11", own=own)
         if how == "new machines":
             for directory in f"var/lib/{product}", "etc/svipd":
                 shutil.rmtree(host.root / directory)
@@ -296,8 +287,12 @@ def test_two_hosts_are_lost_and_come_back(make_cluster, product, how):
             host._install_redis(host.owner, SAFE)
         host.switch_on()
         time.sleep(25)  # The operator is slow, so Sentinel and svipd have time to do harm.
+        kept = read_kept_keys(host, Entry("Most hosts are lost for good").keep_copy(host))
+        assert ("before0" in kept) == (host is h1 and how != "new machines")
         host.repeats("Most hosts are lost for good", 1)
-        h2.type("ip route del blackhole 10.0.0.11", own={"10.0.0.11": c.address(host.name)})
+        for other in h2, *back:
+            other.type("ip route del blackhole 10.0.0.11", own=own)
+        back.append(host)
         eventually(lambda: "connected" in host.type("$R-cli ROLE"), "it has copied the survivor", patience=90, every=2)
         if how == "new machines":
             copy_files(h2, host, lambda: h2.repeats("Replace a host", 3, variables=f"NEW={c.address(host.name)}"))
@@ -329,8 +324,12 @@ def test_a_playbook_overwrites_sentinel_conf(make_cluster, product):
                     "systemctl start $R-sentinel")
         hosts[1].reports(f"^! [^!]*{message}[^!]*Point the Sentinels at the master[^!]*the real master, 10.77.0.12")
         assert ["master" in host.type("$R-cli ROLE") for host in hosts] == [False, True, False]
+        for host in hosts[0], hosts[2]:
+            Entry("Point the Sentinels at the master").keep_copy(host)
         for host in hosts:
             host.type("systemctl stop $R-sentinel")
+        for host in hosts[0], hosts[2]:
+            host.type("$R-cli -e REPLICAOF 10.0.0.12 6379 && $R-cli -e CONFIG REWRITE")
         for host in hosts:
             host.follows("Point the Sentinels at the master")
         assert served(c, *keys) == "h2"
@@ -499,17 +498,6 @@ def test_a_host_is_replaced_from_top_to_bottom(make_cluster, product, address):
 
 
 @on_hosts
-def test_a_host_that_was_removed_stays_away(make_cluster, product):
-    c, h1, h2, h3 = begin(make_cluster, product)
-    h3.sh("systemctl enable svipd $R-server $R-sentinel")
-    for _ in range(2):
-        h3.type("systemctl disable --now svipd $R-server $R-sentinel")
-    states = h3.sh("for question in is-enabled is-active; do systemctl $question svipd $R-server $R-sentinel || true; done")
-    assert states.split() == ["disabled"] * 3 + ["inactive"] * 3
-    assert served(c) == "h1"
-
-
-@on_hosts
 def test_lost_writes_are_rescued_from_a_host_that_boots(make_cluster, product):
     c, h1, h2, h3 = begin(make_cluster, product, redis="appendonly yes\nappendfsync always\n", max_data_loss='"6s"')
     assert "old" in read_copy(h1, copy_for_rescue(h1)), "an earlier incident has left a copy"
@@ -539,9 +527,11 @@ def test_lost_writes_are_rescued_from_a_host_that_boots(make_cluster, product):
     assert served(c, *keys) == master and "lost-writes" not in causes(c, master)
 
 
-@on_hosts
-def test_a_flushall_is_undone(make_cluster, product):
-    c, h1, h2, h3 = begin(make_cluster, product, redis=SAFE)
+@needs_hosts
+@pytest.mark.parametrize("product, mode", [("redis", "on"), ("valkey", "on"), ("redis", "off")])
+def test_a_flushall_is_undone(make_cluster, product, mode):
+    c, h1, h2, h3 = begin(make_cluster, product, redis=SAFE, auto_failover=mode)
+    left_out = WITHOUT_PAUSE if mode == "off" else {}
     keys = []
     h1.follows("Undo an accidental FLUSHALL", says="no append-only file has a FLUSHALL", status=1)
     for incident in "first", "second":
@@ -549,7 +539,10 @@ def test_a_flushall_is_undone(make_cluster, product):
         call(c, "h1", "FLUSHALL")
         fill(c, "h1", "later")
         (file, offset), = re.findall(r"(\S+):(\d+):flushall", h1.repeats("Undo an accidental FLUSHALL"), re.I)
-        h1.follows("Undo an accidental FLUSHALL", 1, own={"FILE": file, "OFFSET": offset})
+        call(c, "h1", "SET", f"since-the-{incident}-copy", "1")
+        own = {"FILE": file, "OFFSET": offset, **left_out}
+        h1.follows("Undo an accidental FLUSHALL", 1, own=own)
+        h1.sh(f"grep -qa since-the-{incident}-copy /root/cut-off-*")
         assert served(c, *keys) == "h1"
         keys += fill(c, "h1", f"after the {incident} repair")
         h1.follows("Undo an accidental FLUSHALL", 1, says="^no FLUSHALL", status=1, own={"FILE": file, "OFFSET": offset})
@@ -591,6 +584,9 @@ def take_the_master_back(c, master, *replicas):
     stop_staging(c)
     sizes = [int(host.type("$R-cli DBSIZE").split()[0]) for host in hosts]
     master.type("svipctl history")
+    for host, size in zip(hosts, sizes):
+        copy = Entry("A foreign Redis has joined").keep_copy(host)
+        assert ("old" in read_kept_keys(host, copy)) == bool(size)
     for _ in range(2):
         master.type("$R-cli -e REPLICAOF NO ONE && $R-cli -e CONFIG REWRITE")
         for host in replicas:
@@ -612,7 +608,7 @@ def forget_staging(c, hosts):
 
 def restore(master, file, auto_failover):
     shutil.copy(file, master.path("/root/backup.rdb"))
-    left_out = {"svipctl auto-failover pause\n": "", "svipctl auto-failover resume\n": ""} if auto_failover == "off" else {}
+    left_out = WITHOUT_PAUSE if auto_failover == "off" else {}
     master.follows("Restore a backup", says=" restored exit", own=left_out)
 
 
@@ -800,8 +796,11 @@ def test_redis_starts_again_after_a_full_disk_and_a_power_cut(make_cluster, prod
     master.follows("Redis does not start", says="no master answers at the VIP", status=1)
     master.sh("test -d /var/lib/$R/appendonlydir")
 
-    master.repeats("Redis does not start", 1)
+    master.follows("Redis does not start", 1)
+    master.follows("Redis does not start", 1, says="^Redis runs here", status=1)
     assert info(c, master.name)["role"] == "slave"
+    for host in hosts:
+        Entry("No Redis is a master").keep_copy(host)
     for host in hosts:
         host.type("systemctl stop $R-sentinel")
     master.type("$R-cli -e REPLICAOF NO ONE && $R-cli -e CONFIG REWRITE")
@@ -842,12 +841,6 @@ def follow_the_guide(make_cluster, product, small_disk=None):
         host.type("svipctl wait-ready 300")
     call(c, "h1", "SET", "old", "1")
     return c, *hosts.values()
-
-
-def append_zeros(host, after=b""):
-    """On a host that is off. A file system leaves them if it has recorded the file's new size, but not yet its data."""
-    aof = max((host.root / f"var/lib/{host.product}/appendonlydir").glob("*.incr.aof"), key=lambda file: file.stat().st_mtime)
-    aof.write_bytes(aof.read_bytes() + after + bytes(1000))
 
 
 def fails_to_load(host):
@@ -899,7 +892,8 @@ def test_zeros_from_a_power_cut_are_removed_on_hosts_from_the_guide(make_cluster
     h2.follows("Redis does not start", says="no master answers at the VIP", status=1)
     h2.sh("test -d /var/lib/$R/appendonlydir")
 
-    h1.repeats("Redis does not start", 1)
+    h1.follows("Redis does not start", 1)
+    h1.follows("Redis does not start", 1, says="^Redis runs here", status=1)
     h1.type("$R-cli ROLE", "^master")
     eventually(lambda: c.holders() == {"h1"}, c.describe, patience=60)
     for host in h2, h3:
@@ -938,96 +932,3 @@ def test_the_blocks_for_sentinel_work_without_passwords(make_cluster, product):
     for heading in "Point the Sentinels at the master", "No Redis is a master", "Most hosts are lost for good":
         h1.follows(heading, says="^sentinel.conf has no master of that name", status=1, own={"mymaster": "mistyped"}, **none)
     h1.sh("systemctl restart $R-sentinel; svipctl wait-ready")
-
-
-def name_its_own_redis(c, host):
-    """Leaves a stopped Sentinel as two failovers in a row do: with a master of its own, at the same epoch as the others."""
-    conf = host.root / f"etc/{host.product}/sentinel.conf"
-    text = re.sub(r"sentinel known-replica .*\n", "", conf.read_text())
-    text = re.sub(r"(sentinel monitor mymaster) \S+", rf"\1 {c.address(host.name)}", text)
-    text = re.sub(r"(sentinel (config-epoch mymaster|current-epoch)) \d+", r"\1 5", text)
-    conf.write_text(text + "".join(f"sentinel known-replica mymaster {c.address(n)} 6379\n" for n in c.nodes if n != host.name))
-
-
-def make_replicas_of_each_other(c, master, other, boots):
-    """`other` follows the master, or is off and then `boots` as its replica. It receives no more writes."""
-    running = (master,) if boots else (master, other)
-    for host in running:
-        host.sh("systemctl stop $R-sentinel")
-    for host in master, other:
-        name_its_own_redis(c, host)
-    eventually(lambda: not c.holders(), "the VIP is down")
-    call(c, master.name, "REPLICAOF", c.address(other.name), 6379)
-    if boots:
-        with open(other.root / f"etc/{other.product}/{other.product}.conf", "a") as conf:
-            print(f"\nreplicaof {c.address(master.name)} 6379", file=conf)
-        other.switch_on()
-    for host in running:
-        for setting, value in ("masteruser", ""), ("masterauth", REDIS_PASSWORD):
-            call(c, host.name, "CONFIG", "SET", setting, value)
-        call(c, host.name, "CONFIG", "REWRITE")
-        host.sh("systemctl start $R-sentinel")
-
-
-def choose_as_printed(c, hosts, lost_power):
-    """Step 2 of "No Redis is a master", for an operator who is on the first of two hosts."""
-    said = [host.type("$R-cli INFO replication | grep -E 'master_replid|master_repl_offset'") for host in hosts]
-    ids = [set(re.findall(r"replid2?:(\w+)", text)) - {"0" * 40} for text in said]
-    if ids[0] & ids[1]:
-        return max(zip(hosts, said), key=lambda pair: int(re.search(r"offset:(\d+)", pair[1])[1]))[0]
-    last = re.findall(r"\d\d:\d\d:\d\d \S+ (10\.\S+)", hosts[0].type("svipctl history"))[-1]
-    holder, other = hosts if last == c.address(hosts[0].name) else reversed(hosts)
-    return other if holder is lost_power else holder
-
-
-@on_hosts
-@pytest.mark.parametrize("past", ["no restart", "both restarted", "missed a failover", "offset began anew", "file cut short"])
-def test_no_redis_is_a_master(make_cluster, product, past):
-    """Only one of the two remaining hosts has all keys. Unless neither has restarted, the offsets do not show which."""
-    c, *hosts = begin(make_cluster, product, redis="appendonly yes\nappendfsync always\n")
-    master, other, off = hosts
-    if past == "missed a failover":
-        other = hosts[0]
-        other.switch_off()
-        master, off = hosts[1:] if served(c) == "h2" else reversed(hosts[1:])
-    elif past == "file cut short":
-        aof, = (master.root / f"var/lib/{product}/appendonlydir").glob("*.incr.aof")
-        synced = aof.read_bytes()
-    else:
-        call(c, "h1", "SET", "large", "x" * 500000)
-        eventually(lambda: call(c, "h2", "EXISTS", "large"), "h2 has a great offset")
-        break_replication(c, "h2")
-    if past == "offset began anew":
-        master.sh("svipctl auto-failover pause; systemctl restart $R-server")
-        assert served(c) == "h1"
-        master.sh("svipctl auto-failover resume")
-    keys = fill(c, master.name, "key")
-    off.switch_off()
-    make_replicas_of_each_other(c, master, other, boots=past == "missed a failover")
-    up = [host for host in hosts if host is not off]
-    for host in up if past == "both restarted" else ():
-        host.sh("systemctl restart $R-server")
-    if past == "file cut short":
-        master.sh("systemctl stop $R-server")
-        aof.write_bytes(synced)
-        master.sh("systemctl start $R-server")
-
-    for host in up:
-        host.reports("^! [^!]*follow .No Redis is a master")
-        host.type("$R-cli -e SAVE && cp -a /var/lib/$R /root/rescue-$(date +%s)")
-        host.sh("test -s /root/rescue-*/dump.rdb")
-    assert sorted(call(c, host.name, "EXISTS", *keys) for host in up) == [0, len(keys)]
-    chosen = choose_as_printed(c, up, lost_power=master if past == "file cut short" else None)
-    replica, = (host for host in up if host is not chosen)
-    own = {"10.0.0.12": c.address(chosen.name)}
-    for _ in range(2):
-        for host in up:
-            host.type("systemctl stop $R-sentinel")
-        chosen.type("$R-cli -e REPLICAOF NO ONE && $R-cli -e CONFIG REWRITE")
-        replica.type("$R-cli -e REPLICAOF 10.0.0.12 6379 && $R-cli -e CONFIG REWRITE", own=own)
-        for host in up:
-            host.follows("No Redis is a master", own=own)
-        assert served(c, *keys) == chosen.name
-    off.switch_on()
-    off.type("$R-cli -e REPLICAOF 10.0.0.12 6379 && $R-cli -e CONFIG REWRITE", own=own)
-    whole_again(c, hosts, keys)

@@ -1,0 +1,294 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""The entries of doc/RUNBOOK.md in which the operator chooses the master: of several, or none."""
+
+import re
+import time
+
+import pytest
+from automatic import break_replication, call, info
+from netns import eventually
+from procedures import SAFE, begin, fill, needs_hosts, on_hosts, served, whole_again
+from runbook import Entry, read_kept_keys
+from servers import REDIS_PASSWORD
+
+POINT = Entry("Point the Sentinels at the master")
+NO_MASTER = Entry("No Redis is a master")
+REPLICAOF = "$R-cli -e REPLICAOF 10.0.0.12 6379 && $R-cli -e CONFIG REWRITE"
+SYNCED = "appendonly yes\nappendfsync always\n"
+
+
+def bring_back(c, hosts, off, master, slowly=False):
+    """Returns the keys in the copy. A slow operator gives Redis the time to copy a master."""
+    entry = Entry("Bring back a host that was off")
+    own = {"10.0.0.11": c.address(off.name), "10.0.0.12": c.address(master.name)}
+    others = [host for host in hosts if host is not off]
+    for host in others:
+        entry.type(host, "ip route replace blackhole 10.0.0.11", own=own)
+    off.switch_on()
+    time.sleep(15 if slowly else 0)
+    copy = entry.keep_copy(off)
+    off.follows("Point the Sentinels at the master", own=own)
+    entry.type(off, REPLICAOF, own=own)
+    for host in others:
+        entry.type(host, "ip route del blackhole 10.0.0.11", own=own)
+    return read_kept_keys(off, copy)
+
+
+def overwrite_sentinel_conf(c, host, master):
+    conf = host.root / f"etc/{host.product}/sentinel.conf"
+    text = re.sub(r"sentinel (known-|myid|\w+-epoch).*\n", "", conf.read_text())
+    conf.write_text(re.sub(r"(sentinel monitor mymaster) \S+", rf"\1 {c.address(master)}", text))
+
+
+def point_the_sentinels(c, up, keys, down=None):
+    """Follows the entry among several masters. Redis does not run on the host `down`.
+    Returns the chosen host, and the copy of each host."""
+    running = [host for host in up if host is not down]
+    masters = [host for host in running if POINT.type(host, "$R-cli ROLE").startswith("master")]
+    assert len(masters) > 1
+    copies = {host: POINT.keep_copy(host) for host in up}
+    POINT.quote("choose the one that lacks the fewest")
+    real = max(masters, key=lambda host: call(c, host.name, "EXISTS", *keys))
+    own = {"10.0.0.12": c.address(real.name)}
+    POINT.type(real, "svipctl sentinels")
+    wrong = [host for host in up if c.sentinel_view(host.name)["addr"] != real.name]
+    for host in wrong:
+        POINT.type(host, "systemctl stop $R-sentinel")
+    for host in running:
+        if host is not real:
+            POINT.type(host, REPLICAOF, own=own)
+    for host in wrong:
+        host.follows("Point the Sentinels at the master", own=own)
+    assert served(c, *keys) == real.name
+    if down:
+        down.sh("systemctl start $R-server")
+        POINT.type(down, REPLICAOF, own=own)
+    return real, copies
+
+
+@needs_hosts
+@pytest.mark.parametrize("product, third", [("redis", "down"), ("valkey", "off")])
+def test_a_playbook_has_made_every_redis_a_master(make_cluster, product, third):
+    c, *hosts = begin(make_cluster, product, redis=SAFE)
+    h1, h2, h3 = hosts
+    for host in hosts:
+        host.sh("systemctl stop $R-sentinel")
+        overwrite_sentinel_conf(c, host, host.name)
+    for host in h2, h3:
+        host.sh("sed -i /^replicaof/d /etc/$R/$R.conf; systemctl restart $R-server")
+    written = {}
+    for host in hosts:
+        call(c, host.name, "CONFIG", "SET", "min-replicas-to-write", 0)
+        written[host] = fill(c, host.name, f"only-{host.name}-")
+        call(c, host.name, "CONFIG", "SET", "min-replicas-to-write", 1)
+        host.sh("systemctl start $R-sentinel")
+    h1.reports("Point the Sentinels at the master")
+
+    if third == "down":
+        h3.sh("systemctl stop $R-server")
+        _, copies = point_the_sentinels(c, hosts, written[h1], down=h3)
+        kept = read_kept_keys(h3, copies[h3])
+    else:
+        h3.switch_off()
+        _, copies = point_the_sentinels(c, (h1, h2), written[h1])
+        POINT.quote("(#bring-back-a-host-that-was-off)")
+        kept = bring_back(c, hosts, h3, h1)
+    assert kept >= set(written[h3]) and read_kept_keys(h2, copies[h2]) >= set(written[h2])
+    whole_again(c, hosts, written[h1])
+
+
+@needs_hosts
+def test_the_last_holder_is_a_stale_master(make_cluster):
+    c, *hosts = begin(make_cluster, "redis", redis=SYNCED)
+    h1, *others = hosts
+    h1.switch_off()
+    keys = fill(c, served(c), "since-the-failover")
+    for host in others:
+        host.sh("systemctl stop $R-sentinel")
+    for host in hosts:
+        overwrite_sentinel_conf(c, host, "h1")
+    for host in others:
+        host.sh("systemctl start $R-sentinel")
+    h1.switch_on()
+    c.wait_holder("h1", patience=60)
+    call(c, "h1", "SET", "stray", "1")
+
+    real, copies = point_the_sentinels(c, hosts, keys)
+    assert real is not h1 and "stray" in read_kept_keys(h1, copies[h1])
+    whole_again(c, hosts, keys)
+
+
+def name_its_own_redis(c, host):
+    """Leaves a stopped Sentinel as two failovers in a row do: with a master of its own, at the
+    same epoch as the others."""
+    conf = host.root / f"etc/{host.product}/sentinel.conf"
+    text = re.sub(r"sentinel known-replica .*\n", "", conf.read_text())
+    text = re.sub(r"(sentinel monitor mymaster) \S+", rf"\1 {c.address(host.name)}", text)
+    text = re.sub(r"(sentinel (config-epoch mymaster|current-epoch)) \d+", r"\1 5", text)
+    conf.write_text(text + "".join(f"sentinel known-replica mymaster {c.address(n)} 6379\n"
+                                   for n in c.nodes if n != host.name))
+
+
+def make_replicas_of_each_other(c, master, other, boots):
+    """`other` follows the master, or is off and then `boots` as its replica.
+    It receives no more writes."""
+    running = (master,) if boots else (master, other)
+    for host in running:
+        host.sh("systemctl stop $R-sentinel")
+    for host in master, other:
+        name_its_own_redis(c, host)
+    eventually(lambda: not c.holders(), "the VIP is down")
+    call(c, master.name, "REPLICAOF", c.address(other.name), 6379)
+    if boots:
+        with open(other.root / f"etc/{other.product}/{other.product}.conf", "a") as conf:
+            print(f"\nreplicaof {c.address(master.name)} 6379", file=conf)
+        other.switch_on()
+    for host in running:
+        for setting, value in ("masteruser", ""), ("masterauth", REDIS_PASSWORD):
+            call(c, host.name, "CONFIG", "SET", setting, value)
+        call(c, host.name, "CONFIG", "REWRITE")
+        host.sh("systemctl start $R-sentinel")
+
+
+def read_offset(host):
+    said = NO_MASTER.type(host, "$R-cli INFO replication | grep master_repl_offset")
+    return int(re.search(r"offset:(\d+)", said)[1])
+
+
+def choose_as_printed(up, replicas, lost_data):
+    """Step 2, for an operator who knows the last holder's replicas, and who has lost data."""
+    NO_MASTER.quote("Choose the host that had the VIP last, unless it is gone or has lost data")
+    last, = {NO_MASTER.read_last_move(host)[1] for host in up}  # on whichever host one asks
+    for host in up:
+        if host.name == last and host is not lost_data:
+            host.sh("systemctl start $R-server")
+            return host
+    NO_MASTER.quote("the greatest offset among the hosts that were its replicas")
+    return max(replicas, key=read_offset)
+
+
+def appoint_a_master(c, up, keys, replicas=(), lost_data=None, down=None):
+    """Steps 1 to 5 on two hosts, of which only one has the keys. Redis is stopped on `down`.
+    Returns the new master's host, and the keys in the other host's copy."""
+    for host in up:
+        host.reports("^! [^!]*follow .No Redis is a master")
+    assert sorted(call(c, host.name, "EXISTS", *keys) for host in up) == [0, len(keys)]
+    if down:
+        down.sh("systemctl stop $R-server")
+    copies = {host: NO_MASTER.keep_copy(host) for host in up}
+    if down:
+        assert read_kept_keys(down, copies[down]) >= set(keys)
+    chosen = choose_as_printed(up, replicas, lost_data)
+    replica, = (host for host in up if host is not chosen)
+    own = {"10.0.0.12": c.address(chosen.name)}
+    for _ in range(2):
+        for host in up:
+            NO_MASTER.type(host, "systemctl stop $R-sentinel")
+        NO_MASTER.type(chosen, "$R-cli -e REPLICAOF NO ONE && $R-cli -e CONFIG REWRITE")
+        NO_MASTER.type(replica, REPLICAOF, own=own)
+        for host in up:
+            host.follows("No Redis is a master", own=own)
+        assert served(c, *keys) == chosen.name
+    NO_MASTER.quote("(#bring-back-a-host-that-was-off)")
+    return chosen, read_kept_keys(replica, copies[replica])
+
+
+@on_hosts
+@pytest.mark.parametrize("past", ["no restart", "both restarted", "missed a failover",
+                                  "offset began anew"])
+def test_the_last_holder_becomes_the_master(make_cluster, product, past):
+    """Unless neither Redis has restarted, the offsets do not show which has all keys."""
+    c, *hosts = begin(make_cluster, product, redis=SYNCED)
+    master, other, off = hosts
+    if past == "missed a failover":
+        other = hosts[0]
+        other.switch_off()
+        master, off = hosts[1:] if served(c) == "h2" else reversed(hosts[1:])
+    else:
+        call(c, "h1", "SET", "large", "x" * 500000)
+        eventually(lambda: call(c, "h2", "EXISTS", "large"), "h2 has a great offset")
+        break_replication(c, "h2")
+    if past == "offset began anew":
+        master.sh("svipctl auto-failover pause; systemctl restart $R-server")
+        assert served(c) == "h1"
+        master.sh("svipctl auto-failover resume")
+    keys = fill(c, master.name, "key")
+    off.switch_off()
+    make_replicas_of_each_other(c, master, other, boots=past == "missed a failover")
+    up = [host for host in hosts if host is not off]
+    if past == "both restarted":
+        other.sh("systemctl restart $R-server")
+
+    appoint_a_master(c, up, keys, down=master if past == "both restarted" else None)
+    bring_back(c, hosts, off, master)
+    whole_again(c, hosts, keys)
+
+
+@needs_hosts
+@pytest.mark.parametrize("product, file", [("redis", "*.incr.aof"), ("valkey", "*.incr.aof"),
+                                           ("valkey", "dump.rdb")])
+def test_the_last_holder_has_lost_data(make_cluster, product, file):
+    c, *hosts = begin(make_cluster, product, redis="" if file == "dump.rdb" else SYNCED)
+    h1, h2, h3 = hosts
+    call(c, "h1", "SAVE")
+    path, = (h1.root / f"var/lib/{product}").rglob(file)
+    synced = path.read_bytes()
+    keys = fill(c, "h1", "key")
+    h3.switch_off()
+    make_replicas_of_each_other(c, h1, h2, boots=False)
+    h1.sh("systemctl stop $R-server")
+    path.write_bytes(synced)
+    h1.sh("systemctl start $R-server")
+
+    appoint_a_master(c, (h1, h2), keys, replicas=[h2], lost_data=h1)
+    bring_back(c, hosts, h3, h2)
+    whole_again(c, hosts, keys)
+
+
+@needs_hosts
+def test_the_last_holder_is_gone_with_the_newest_writes(make_cluster):
+    c, *hosts = begin(make_cluster, "redis", redis=SYNCED)
+    h1, h2, h3 = hosts
+    break_replication(c, "h2")
+    keys = fill(c, "h1", "key")
+    eventually(lambda: call(c, "h3", "EXISTS", keys[-1]), "h3 has the keys")
+    break_replication(c, "h3")
+    newest = fill(c, "h1", "newest")
+    for host in h2, h3:
+        host.sh("systemctl stop $R-sentinel")
+    h1.sh(f"echo replicaof {c.address('h3')} 6379 >>/etc/$R/$R.conf")  # A boot will overwrite it.
+    h1.switch_off()
+    call(c, "h2", "REPLICAOF", c.address("h3"), 6379)
+    make_replicas_of_each_other(c, h3, h2, boots=False)
+
+    appoint_a_master(c, (h2, h3), keys, replicas=[h2, h3])
+    assert bring_back(c, hosts, h1, h3, slowly=True) >= set(newest)
+    whole_again(c, hosts, keys)
+
+
+@needs_hosts
+@pytest.mark.parametrize("product, holder_is", [("redis", "up"), ("valkey", "gone")])
+def test_a_former_master_has_the_greatest_offset(make_cluster, product, holder_is):
+    """h1 takes a large write while it is cut off, so the history of writes forks."""
+    c, *hosts = begin(make_cluster, product, redis=SYNCED, hold_writes="off")
+    h1, *others = hosts
+    c.isolate("h1")
+    call(c, "h1", "SET", "forked", "x" * 500000)
+    holder, replica = others if served(c) == "h2" else reversed(others)
+    keys = fill(c, holder.name, "since-the-failover")
+    eventually(lambda: call(c, replica.name, "EXISTS", keys[-1]), "the replica has the keys",
+               patience=40)
+    best, off = (holder, replica) if holder_is == "up" else (replica, holder)
+    best.sh("systemctl stop $R-sentinel")
+    off.switch_off()
+    call(c, "h1", "REPLICAOF", c.address(best.name), 6379)
+    make_replicas_of_each_other(c, best, h1, boots=False)
+    c.heal()
+    former, newer = info(c, "h1"), info(c, best.name)
+    assert former["master_replid"] == newer["master_replid2"]
+    assert int(former["master_repl_offset"]) > int(newer["master_repl_offset"])
+
+    _, kept = appoint_a_master(c, (h1, best), keys, replicas=[replica])
+    assert "forked" in kept
+    bring_back(c, hosts, off, best)
+    whole_again(c, hosts, keys)

@@ -1,0 +1,114 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""The entries of doc/RUNBOOK.md for a host that is cut off, and whose return discards writes."""
+
+import os
+import re
+import shutil
+import signal
+import time
+from collections import Counter
+
+from automatic import call
+from cluster import SENTINEL_PORT
+from netns import eventually
+from procedures import SAFE, begin, fill, needs_hosts, on_hosts, served, whole_again
+from runbook import Entry, read_kept_keys
+
+PENDING = Entry("A failover is pending")
+TWO_HOLDERS = Entry("SvipdTwoHolders")
+
+
+def freeze_the_leader(c, h1, event):
+    """Moves the master to h2, and begins a handover back to h1. svipd asks the Sentinel there,
+    which is frozen at this event. Returns its process id, and the running svipctl."""
+    h1.sh(f"svipctl handover --to {c.address('h2')} && svipctl wait-ready")
+    eventually(lambda: all(view["flags"] == ["master"] for view in c.views().values()), c.views)
+    pid = int(next(h1.group.rglob("*-sentinel.service/cgroup.procs")).read_text())
+    with c.redis("h1", SENTINEL_PORT) as sentinel:
+        sentinel.call("SUBSCRIBE", event)
+        sentinel.sock.settimeout(60)
+        handover = c.begin_svipctl("h2", "handover", "--to", c.address("h1"))
+        sentinel.read()
+        os.kill(pid, signal.SIGSTOP)
+    return pid, handover
+
+
+def bring_the_leader_back(hosts, holder, repair):
+    """Steps 2 to 5. No client is writing. Returns the master that the history shows."""
+    PENDING.quote("[Take a backup](OPERATE.md#take-a-backup) on the holder")
+    holder.follows("Take a backup")
+    repair()
+    PENDING.quote("Wait a minute")
+    time.sleep(60)
+    _, name = PENDING.read_last_move(holder)
+    master, = (host for host in hosts if host.name == name)
+    if master is not holder:
+        assert not any(call(host.c, host.name, "KEYS", "at-risk*") for host in hosts)
+        PENDING.quote("[restore it](OPERATE.md#restore-a-backup)")
+        shutil.copy(*holder.path("/root").glob("backup-*.rdb"), master.path("/root/backup.rdb"))
+        master.follows("Take a backup")
+        master.follows("Restore a backup", says=" restored exit")
+    return master
+
+
+@on_hosts
+def test_a_silent_leader_completes_its_failover(make_cluster, product):
+    c, *hosts = begin(make_cluster, product, redis=SAFE)
+    h1, h2, _ = hosts
+    pid, handover = freeze_the_leader(c, h1, "+selected-slave")
+    c.isolate("h1")
+    os.kill(pid, signal.SIGCONT)
+    handover.communicate(timeout=90)
+    h2.reports("may still move the master")
+    assert served(c) == "h2"
+    keys = fill(c, "h2", "at-risk")
+
+    assert bring_the_leader_back(hosts, h2, c.heal) is h1
+    whole_again(c, hosts, keys)
+
+
+@needs_hosts
+def test_a_silent_leader_has_promoted_nobody(make_cluster):
+    """The operator begins while writes are still paused."""
+    c, *hosts = begin(make_cluster, "redis", redis=SAFE)
+    h1, h2, _ = hosts
+    keys = fill(c, "h1", "before")
+    _, handover = freeze_the_leader(c, h1, "+try-failover")
+    h1.switch_off()
+    h2.reports("svipd has paused writes")
+
+    assert bring_the_leader_back(hosts, h2, h1.switch_on) is h2
+    handover.communicate(timeout=90)
+    whole_again(c, hosts, keys)
+
+
+def count_votes(c, host):
+    """The masters in those rows of `svipctl sentinels` that say `connected`."""
+    TWO_HOLDERS.quote("Count only the rows that say `connected`")
+    said = TWO_HOLDERS.type(host, "svipctl sentinels").replace("this node", c.address(host.name))
+    return Counter(map(c.host_of, re.findall(r":26379 connected .*?(10\.77\.0\.\d+)", said)))
+
+
+@on_hosts
+def test_one_of_two_holders_is_stopped(make_cluster, product):
+    c, *hosts = begin(make_cluster, product, on_quorum_loss='"hold"')
+    h1, real, _ = hosts
+    for command in ("SET", "replica-priority", 50), ("REWRITE",):
+        call(c, real.name, "CONFIG", *command)
+    c.observer.excuse(real.name, c.all_vips()[0], "on-quorum-loss = hold")
+    c.cut("h1", ["h2", "h3"])
+    eventually(lambda: c.holders() == {"h1", real.name}, c.describe, patience=60)
+    stray, keys = fill(c, "h1", "stray"), fill(c, real.name, "real")
+
+    assert (count_votes(c, h1), count_votes(c, real)) == ({"h1": 1}, {real.name: 2})
+    TWO_HOLDERS.type(h1, "systemctl kill --kill-who=main -s INT svipd; systemctl stop svipd")
+    assert c.holders() == {real.name}
+    stop = eventually(lambda: re.search("stopping: (.*)", h1.journal("-u", "svipd")), h1.journal)
+    assert stop[1] == "SIGINT", "svipd has first tried a handover"
+    assert served(c, *keys) == real.name
+    copy = TWO_HOLDERS.keep_copy(h1)
+    c.heal()
+    TWO_HOLDERS.type(h1, "systemctl start svipd")
+
+    whole_again(c, hosts, keys)
+    assert not call(c, "h1", "EXISTS", *stray) and read_kept_keys(h1, copy) >= set(stray)

@@ -1,0 +1,88 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""What the tests of doc/RUNBOOK.md share: its entries, its copies of the data, and Redis 6.2."""
+
+import re
+import shutil
+from typing import Any
+
+from automatic import info
+from netns import eventually
+from procedures import DefaultUserHost, Host, read_section
+from servers import built, write
+
+
+class Entry:
+    """An entry of the runbook. A test fails if it takes a step that this entry does not print."""
+
+    def __init__(self, heading: str) -> None:
+        self.heading = heading
+
+    def quote(self, words: str) -> None:
+        """Names an instruction in prose that the test carries out in its own way."""
+        assert words in read_section(self.heading), f'"{self.heading}" does not say: {words}'
+
+    def type(self, host: Host, command: str, **options: Any) -> str:
+        self.quote(f"`{command}`")
+        return host.type(command, **options)
+
+    def keep_copy(self, host: Host) -> str:
+        """Returns the directory of the copy."""
+        self.quote("(#keep-a-copy-of-the-data)")
+        return re.search(r"the copy is in (\S+) exit", host.follows("Keep a copy of the data"))[1]
+
+    def read_last_move(self, host: Host) -> tuple[str, str]:
+        """The hosts in the columns FROM and TO of the last row that has an address under TO."""
+        rows = re.findall(r"\d\d:\d\d:\d\d (\S+) (10\.\S+)", self.type(host, "svipctl history"))
+        return host.c.host_of(rows[-1][0]), host.c.host_of(rows[-1][1])
+
+
+def copy_for_rescue(host: Host, **options: Any) -> str:
+    said = host.follows("Rescue writes from a former master", **options)
+    copy = re.search(r"the copy is in (\S+)", said)[1]
+    eventually(lambda: "eady to accept connections" in host.path(f"{copy}/log").read_text(),
+               "the private Redis has loaded the copy")
+    return copy
+
+
+def read_copy(host: Host, copy: str) -> list[str]:
+    """Returns the keys, and stops the private Redis."""
+    own = {"$copy": copy}
+    keys = host.type("env -u REDISCLI_AUTH $R-cli -s $copy/socket --scan", own=own).split()
+    host.type("env -u REDISCLI_AUTH $R-cli -s $copy/socket SHUTDOWN NOSAVE", own=own)
+    return keys
+
+
+def read_kept_keys(host: Host, directory: str) -> set[str]:
+    """Reads a copy as "Keep a copy of the data" describes."""
+    return set(read_copy(host, copy_for_rescue(host, own={"/var/lib/${R:?}": directory})))
+
+
+def wait_for_files(host: Host) -> None:
+    """Waits until Redis has written its append-only file, which it does after a full copy."""
+    def is_idle() -> bool:
+        facts = info(host.c, host.name)
+        return facts["aof_rewrite_in_progress"] == facts["aof_rewrite_scheduled"] == "0"
+    eventually(is_idle, f"no rewrite is running on {host.name}", every=0.2)
+
+
+def append_zeros(host: Host, after: bytes = b"") -> None:
+    """Damages the append-only file of a host that is off. A file system leaves such zeros if it
+    has recorded the file's new size, but not yet its data."""
+    files = (host.root / f"var/lib/{host.product}").rglob("appendonly*aof")
+    aof = max(files, key=lambda file: file.stat().st_mtime)
+    aof.write_bytes(aof.read_bytes() + after + bytes(1000))
+
+
+class Redis62Host(DefaultUserHost):
+    """Redis 6.2 under Debian's units. That build cannot tell systemd when it is ready."""
+
+    def _install_redis(self, owner: tuple[int, int], redis: str = "", sentinel: str = "") -> None:
+        super()._install_redis(owner, redis, sentinel)
+        conf = self.root / "etc/redis/sentinel.conf"  # Sentinel 6.2 connects from this address.
+        conf.write_text(conf.read_text().replace("bind *", "bind 0.0.0.0"))
+        (self.usr / "bin").mkdir(exist_ok=True)
+        for program in built("servers/redis-6.2/bin").glob("redis-*"):
+            shutil.copy(program, self.usr / "bin")
+        for unit in "redis-server", "redis-sentinel":
+            write(self.root / f"etc/systemd/system/{unit}.service.d/ready.conf",
+                  "[Service]\nType=exec\nPIDFile=\nExecStartPost=+/bin/sleep 1\n")
