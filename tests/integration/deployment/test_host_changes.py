@@ -11,11 +11,11 @@ import pytest
 from automatic import call
 from check_notes import cure, notes
 from netns import eventually, ip
-from procedures import CONF, DefaultUserHost, Host, begin, served
+from procedures import CONF, DefaultUserHost, Host, begin, read_section, served
 from readme_steps import package_for
 from servers import Bare, needs_systemd
 from upkeep import (GUIDE, NewHost, apply_members, check_failover, check_new_member, copy_files,
-                    forget_address, read_section, restart_cluster, sort_holder_first,
+                    forget_address, restart_cluster, sort_holder_first,
                     start_cluster, start_new_svipd, stop_servers, stop_svipd, wait_ready)
 
 pytestmark = [pytest.mark.soak, pytest.mark.root, needs_systemd]
@@ -96,16 +96,16 @@ def set_up_servers(source, new, recognised, own=None):
 
     `recognised` is the value of $R in the shell that the operator has opened before.
     """
-    step = re.search("Install the packages(.*?)```", read_section("Replace a host"))[1]
+    step = re.search("Install the packages(.*?)```", read_section("Replace a host"), re.S)[1]
     headings = {"keep-the-system-from-restarting-redis": "Keep the system from restarting Redis",
-                "make-a-crash-short": "Make a crash short"}
-    for link in re.findall(r"\]\(#(.*?)\)", step):
+                "make-a-crash-short": "Make a crash short",
+                "keep-a-copy-of-the-data": "Keep a copy of the data"}
+    for link in re.findall(r"#([\w-]+)\)", step):
         if link == "how-to-use-the-commands-on-this-page":
             recognised = recognise_product(new)
         else:
             new.follows(headings[link], variables=f"R={recognised}")
     new.follows("Replace a host", variables=f"R={recognised}")
-    new.type("cp -a /var/lib/$R /root/rescue-$(date +%s)")
     variables = f"NEW={new.host.ip4}"
     copy_files(source, new, lambda: source.follows("Replace a host", 1, variables=variables))
     new.follows("Replace a host", 2, own=own)
