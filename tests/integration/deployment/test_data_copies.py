@@ -6,9 +6,9 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from automatic import call
 from netns import eventually
-from procedures import begin, fill, served
+from procedures import begin, fill, read_section, served
 from servers import needs_systemd
-from upkeep import GUIDE, check_failover, read_section, stop_servers, stop_svipd, wait_ready
+from upkeep import GUIDE, check_failover, stop_servers, stop_svipd, wait_ready
 
 pytestmark = [pytest.mark.soak, pytest.mark.root, needs_systemd]
 
@@ -65,10 +65,11 @@ def test_a_tool_restarts_every_redis_at_once_during_a_pause(make_cluster):
     c, *hosts = begin(make_cluster, "redis", GUIDE)
     writer = c.writer(rate=20)
     hosts[1].type("svipctl auto-failover pause")
+    hosts[0].sh("systemctl stop $R-server; sleep 3")  # The tool reaches the master first.
+    for host in hosts[1:]:
+        host.sh("systemctl --no-block restart $R-server")
     for host in hosts:
-        host.sh("systemctl stop $R-server")
-    for host in reversed(hosts):
-        host.sh("systemctl start $R-server; sleep 1")  # The master is the slowest.
+        host.sh("systemctl start $R-server")
     hosts[1].type("svipctl wait-ready 300 && svipctl auto-failover resume")
     wait_ready(c, hosts)
     assert (served(c), c.epoch()) == ("h1", 0)
