@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from cluster import Cluster
 from netns import eventually
 from observer import Writer
-from procedures import CONF, PAGES, DefaultUserHost, Host, served
+from procedures import CONF, DefaultUserHost, Host, served
 from servers import write
 
 # The lines of the guide for bare hosts that matter when hosts come and go.
@@ -30,11 +30,6 @@ class NewHost(DefaultUserHost):
         super()._install_svipd(settings)
         for file in (self.root / "etc/svipd").iterdir():
             file.unlink()
-
-
-def read_section(heading: str) -> str:
-    """A section of the page on one line, so that it does not matter where its lines break."""
-    return " ".join(PAGES["OPERATE.md"].split(f"# {heading}\n")[1].split("\n##")[0].split())
 
 
 def apply_members(c: Cluster, host: Host, command: str, **options: object) -> None:

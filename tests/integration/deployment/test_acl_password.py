@@ -6,10 +6,10 @@ import re
 import pytest
 from automatic import call
 from cluster import REPO, SENTINEL_PORT
-from procedures import AclFileHost, DefaultUserHost, begin, password_steps
+from procedures import AclFileHost, DefaultUserHost, begin, password_steps, read_section
 from resp import RespError
 from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, needs_systemd
-from upkeep import GUIDE, check_failover, read_section, restart_cluster
+from upkeep import GUIDE, check_failover, restart_cluster
 
 pytestmark = [pytest.mark.soak, pytest.mark.root, needs_systemd]
 

@@ -8,9 +8,9 @@ import pytest
 from automatic import break_replication
 from cluster import REPO
 from netns import eventually, ip, now
-from procedures import CONF, Host, begin
+from procedures import CONF, Host, begin, read_section
 from servers import needs_systemd, write
-from upkeep import GUIDE, check_failover, read_section, restart_cluster
+from upkeep import GUIDE, check_failover, restart_cluster
 
 CHECKLIST = read_section("Checklist for production")
 
@@ -33,7 +33,7 @@ class RoutedHost(Host):
 @pytest.mark.ci
 def test_the_checklist_does_not_make_redis_wait_for_a_time_server():
     """With systemd's usual way of doing that, Redis never starts unless a time server answers."""
-    step, = (step for step in re.split(r" \d+\. ", CHECKLIST) if "Synchronise the clocks" in step)
+    step, = (step for step in re.split(r"\n\d+\. ", CHECKLIST) if "Synchronise the clocks" in step)
     assert not re.search(r"\bboot|before Redis|time-sync|-wait", step)
 
 
