@@ -117,7 +117,7 @@ def test_the_readme_names_a_host_that_has_not_got_the_files(tmp_path, refusing):
 # Nothing is executed under these definitions. Each command only logs itself, and fails if it is the chosen one. The rest
 # of its pipeline then fails too, and is not logged, because it belongs to the same step.
 PRETEND = r"""
-PATH=/nonexistent HISTFILE= R=redis NEW=10.0.0.14 DIR=metrics
+PATH=/nonexistent HISTFILE= R=redis NEW=10.0.0.14 DIR=metrics OFFSET=1
 pretend() {
     local input= IFS=' '
     if test -p /dev/stdin; then builtin read -r input || :; fi
@@ -166,7 +166,7 @@ def paste(directory, block, failing=""):
 
 def steps_after_a_failure(directory, block):
     """Lets each command of a block fail in turn, and yields it with the first that should not have followed it."""
-    block = re.sub(r"(?<= )>>?[/$\w][^\s;)]*", ">/dev/null", block)
+    block = re.sub(r"(?<= )>>?(\$\(.*?\)|[/$\w][^\s;)]*)", ">/dev/null", block)
     block = re.sub(r"(?<!\S)\./bootstrap", "bootstrap", block)
     block = re.sub(r"(while|until) .*; do sleep 1; done", ":", block)  # A failed condition is no error.
     for variant in {re.sub(r"\bif .*?; then", f"if {answer}; then", block) for answer in ("true", "false")}:
