@@ -22,13 +22,13 @@ def give_password_to_svipd(host, password):
 
 
 def create_users(c, hosts, aclfile):
-    """svipd logs in as in svipd.conf(5). Replicas and Sentinels log in to Redis as "servers"."""
+    """svipd logs in as in svipd.conf(5). Replicas and Sentinels log in as "servers"."""
     rules = re.findall(r"^user (svipd .*)", (REPO / "doc/svipd.conf.5").read_text(), re.M)
     for name in c.nodes:
-        call(c, name, "ACL", "SETUSER", "servers", "on", f">{OLD}", "~*", "&*", "+@all")
         for port, rule in zip((6379, SENTINEL_PORT), rules):
             with c.redis(name, port) as link:
                 link.call("ACL", "SETUSER", *rule.replace("PASSWORD", OLD).split())
+                link.call("ACL", "SETUSER", "servers", "on", f">{OLD}", "~*", "&*", "+@all")
                 if aclfile:
                     link.call("ACL", "SAVE")
     for host in hosts:
@@ -36,6 +36,8 @@ def create_users(c, hosts, aclfile):
         call(c, host.name, "CONFIG", "REWRITE")
         with c.redis(host.name, SENTINEL_PORT) as s:
             s.call("SENTINEL", "SET", "mymaster", "auth-user", "servers", "auth-pass", OLD)
+            s.call("SENTINEL", "CONFIG", "SET", "sentinel-user", "servers")
+            s.call("SENTINEL", "CONFIG", "SET", "sentinel-pass", OLD)
         host.sh(r"sed -i '/^cluster/a redis-user = svipd\nsentinel-user = svipd' /etc/svipd/*.conf")
         give_password_to_svipd(host, OLD)
 
@@ -46,6 +48,8 @@ def test_the_passwords_of_acl_users_are_changed(make_cluster, product, aclfile):
     add, save_redis, save_sentinel, save_file, remove = re.findall(
         r"`((?:ACL|CONFIG|SENTINEL) .*?)`", read_section("The password of an ACL user"))
     *for_replica, for_sentinel = password_steps("Passwords")[1]
+    for_other_sentinels, = password_steps("Sentinel's password")[1]
+    assert "change `sentinel-pass`" in read_section("The password of an ACL user")
     if aclfile:
         save_redis = save_sentinel = save_file
     kind = AclFileHost if aclfile else DefaultUserHost
@@ -57,7 +61,7 @@ def test_the_passwords_of_acl_users_are_changed(make_cluster, product, aclfile):
         for host in hosts:
             for command in change, change.replace("svipd", "servers"), save_redis:
                 host.enters(command, NEW, REDIS_PASSWORD)
-            for command in change, save_sentinel:
+            for command in change, change.replace("svipd", "servers"), save_sentinel:
                 host.enters_at_sentinel(command, NEW, SENTINEL_PASSWORD)
 
     change_users(add)
@@ -65,11 +69,13 @@ def test_the_passwords_of_acl_users_are_changed(make_cluster, product, aclfile):
         give_password_to_svipd(host, NEW)
         for command in for_replica:
             host.enters(command, NEW, REDIS_PASSWORD)
-        host.enters_at_sentinel(for_sentinel, NEW, SENTINEL_PASSWORD)
+        for command in for_sentinel, for_other_sentinels:
+            host.enters_at_sentinel(command, NEW, SENTINEL_PASSWORD)
     change_users(remove.replace("OLD", OLD))
     for host in hosts:  # These Sentinels have a timeout of 10 s.
         host.follows("Passwords", 1, says="OK", own={"sleep 35": "sleep 15"})
         host.type("$R-cli CONFIG GET masterauth", f"^masterauth {NEW} ")
+    hosts[0].follows("Sentinel's password", says="OK 3 usable", own={"sleep 35": "sleep 15"})
     assert c.epoch() == 0
 
     restart_cluster(c, hosts)

@@ -40,7 +40,7 @@ def overwrite_sentinel_conf(c, host, master):
     conf.write_text(re.sub(r"(sentinel monitor mymaster) \S+", rf"\1 {c.address(master)}", text))
 
 
-def point_the_sentinels(c, up, keys, down=None):
+def point_the_sentinels(c, up, keys, down=None, svipd_runs=True):
     """Follows the entry among several masters. Redis does not run on the host `down`.
     Returns the chosen host, and the copy of each host."""
     running = [host for host in up if host is not down]
@@ -50,8 +50,12 @@ def point_the_sentinels(c, up, keys, down=None):
     POINT.quote("choose the one that lacks the fewest")
     real = max(masters, key=lambda host: call(c, host.name, "EXISTS", *keys))
     own = {"10.0.0.12": c.address(real.name)}
-    POINT.type(real, "svipctl sentinels")
-    wrong = [host for host in up if c.sentinel_view(host.name)["addr"] != real.name]
+    POINT.type(real, "svipctl sentinels", status=0 if svipd_runs else 1)
+    if svipd_runs:
+        wrong = [host for host in up if c.sentinel_view(host.name)["addr"] != real.name]
+    else:
+        POINT.quote("so stop every Sentinel")
+        wrong = up
     for host in wrong:
         POINT.type(host, "systemctl stop $R-sentinel")
     for host in running:
@@ -59,6 +63,9 @@ def point_the_sentinels(c, up, keys, down=None):
             POINT.type(host, REPLICAOF, own=own)
     for host in wrong:
         host.follows("Point the Sentinels at the master", own=own)
+    if not svipd_runs:
+        for host in up:
+            host.sh("systemctl start svipd")
     assert served(c, *keys) == real.name
     if down:
         down.sh("systemctl start $R-server")
@@ -98,7 +105,8 @@ def test_a_playbook_has_made_every_redis_a_master(make_cluster, product, third):
 
 
 @needs_hosts
-def test_the_last_holder_is_a_stale_master(make_cluster):
+@pytest.mark.parametrize("svipd", ["runs", "stopped"])
+def test_the_last_holder_is_a_stale_master(make_cluster, svipd):
     c, *hosts = begin(make_cluster, "redis", redis=SYNCED)
     h1, *others = hosts
     h1.switch_off()
@@ -112,8 +120,11 @@ def test_the_last_holder_is_a_stale_master(make_cluster):
     h1.switch_on()
     c.wait_holder("h1", patience=60)
     call(c, "h1", "SET", "stray", "1")
+    if svipd == "stopped":  # as for "Add the VIP by hand"
+        for host in reversed(hosts):
+            host.sh("systemctl stop svipd")
 
-    real, copies = point_the_sentinels(c, hosts, keys)
+    real, copies = point_the_sentinels(c, hosts, keys, svipd_runs=svipd == "runs")
     assert real is not h1 and "stray" in read_kept_keys(h1, copies[h1])
     whole_again(c, hosts, keys)
 

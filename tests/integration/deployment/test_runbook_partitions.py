@@ -60,6 +60,8 @@ def test_a_silent_leader_completes_its_failover(make_cluster, product):
     os.kill(pid, signal.SIGCONT)
     handover.communicate(timeout=90)
     h2.reports("may still move the master")
+    for alert in "SvipdHostDown", "SvipdSentinelDown":
+        Entry(alert).quote("says `may still move the master`, follow [A failover is pending]")
     assert served(c) == "h2"
     keys = fill(c, "h2", "at-risk")
 
