@@ -178,6 +178,9 @@ def test_the_address_of_the_masters_host_is_changed(make_cluster):
     call(c, "h1", "CONFIG", "REWRITE")
     h1.follows("Remove a host", 1)
     h1.type("systemctl stop svipd $R-sentinel")
+    assert "shows this host as `silent`" in read_section("Change addresses")
+    eventually(lambda: all(f"{old} silent" in host.type("svipctl peers") for host in (h2, h3)),
+               "the others miss h1", patience=30, every=0.5)
     change_address(h1)
     h1.sh(f"sed -i '/^replica-announce-ip/s/{old}/{c.address('h1')}/' /etc/$R/$R.conf")
     h1.type("systemctl start $R-server $R-sentinel")
