@@ -3,12 +3,19 @@
 
 import re
 import shutil
+import time
+from collections.abc import Sequence
+from pathlib import Path
 from typing import Any
 
 from automatic import info
+from cluster import Cluster
 from netns import eventually
 from procedures import DefaultUserHost, Host, read_section
 from servers import built, write
+
+REPLICAOF = "$R-cli -e REPLICAOF 10.0.0.12 6379 && $R-cli -e CONFIG REWRITE"
+WITHOUT_PAUSE = {"svipctl auto-failover pause": "", "svipctl auto-failover resume": ""}
 
 
 class Entry:
@@ -55,6 +62,30 @@ def read_copy(host: Host, copy: str) -> list[str]:
 def read_kept_keys(host: Host, directory: str) -> set[str]:
     """Reads a copy as "Keep a copy of the data" describes."""
     return set(read_copy(host, copy_for_rescue(host, own={"/var/lib/${R:?}": directory})))
+
+
+def bring_back(c: Cluster, hosts: Sequence[Host], off: Host, master: Host,
+               slowly: bool = False) -> set[str]:
+    """Returns the keys in the copy. A slow operator gives Redis the time to copy a master."""
+    entry = Entry("Bring back a host that was off")
+    own = {"10.0.0.11": c.address(off.name), "10.0.0.12": c.address(master.name)}
+    others = [host for host in hosts if host is not off]
+    for host in others:
+        entry.type(host, "ip route replace blackhole 10.0.0.11", own=own)
+    off.switch_on()
+    time.sleep(15 if slowly else 0)
+    copy = entry.keep_copy(off)
+    off.follows("Point the Sentinels at the master", own=own)
+    entry.type(off, REPLICAOF, own=own)
+    for host in others:
+        entry.type(host, "ip route del blackhole 10.0.0.11", own=own)
+    return read_kept_keys(off, copy)
+
+
+def restore(master: Host, file: Path, auto_failover: str) -> None:
+    shutil.copy(file, master.path("/root/backup.rdb"))
+    left_out = WITHOUT_PAUSE if auto_failover == "off" else {}
+    master.follows("Restore a backup", says=" restored exit", own=left_out)
 
 
 def wait_for_files(host: Host) -> None:

@@ -16,11 +16,10 @@ from procedures import (CONF, SAFE, DefaultUserHost, Host, begin, fill, needs_ho
                         password_steps, served, start_again, untyped, whole_again)
 from readme_steps import at_a_terminal, follow_the_readme, here, package_for
 from resp import pairs
-from runbook import Entry, append_zeros, copy_for_rescue, read_copy, read_kept_keys
+from runbook import (WITHOUT_PAUSE, Entry, append_zeros, copy_for_rescue, read_copy, read_kept_keys,
+                     restore)
 from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, Bare, Protected, Server, recipes, write
 from upkeep import copy_files
-
-WITHOUT_PAUSE = {"svipctl auto-failover pause": "", "svipctl auto-failover resume": ""}
 
 
 @pytest.mark.ci
@@ -547,115 +546,6 @@ def test_a_flushall_is_undone(make_cluster, product, mode):
         keys += fill(c, "h1", f"after the {incident} repair")
         h1.follows("Undo an accidental FLUSHALL", 1, says="^no FLUSHALL", status=1, own={"FILE": file, "OFFSET": offset})
     whole_again(c, (h1, h2, h3), keys)
-
-
-def start_staging(c, redis):
-    """Starts an empty Redis and its Sentinel on the client's host, with production's master name and passwords, and lets it copy the VIP."""
-    common = f"bind *\nprotected-mode no\nrequirepass {REDIS_PASSWORD}\n"
-    for path, text in (("redis-6379.d/redis.conf", f"masterauth {REDIS_PASSWORD}\nuser sentinel on >its-own &* ~* +@all\n{redis}"),
-                       ("sentinel.d/sentinel.conf", f"sentinel monitor mymaster {c.address('client')} 6379 1\n"
-                        f"sentinel auth-pass mymaster {REDIS_PASSWORD}\nsentinel config-epoch mymaster 3\nsentinel current-epoch 3\n")):
-        conf = c.hosts["client"].dir / path
-        write(conf, f"{common}dir {conf.parent}\n{text}")
-    c.start_redis("client")
-    c.start_sentinel("client")
-    eventually(lambda: call(c, "client", "REPLICAOF", c.all_vips()[0], 6379), "staging copies production")
-
-
-def stop_staging(c):
-    for program in "redis-6379", "sentinel":
-        c.end("client", program)
-
-
-def let_staging_take_over(c, h1, redis=""):
-    """Its Sentinel has the higher epoch. The operator of staging then ends the copying, and deletes what has arrived."""
-    start_staging(c, redis)
-    h1.reports("the master, 10.77.0.99:6379, is not in `nodes`[^!]*A foreign Redis has joined")
-    assert call(c, "h1", "EXISTS", "old"), "the data is intact while staging is a replica"
-    call(c, "client", "REPLICAOF", "NO", "ONE")
-    call(c, "client", "FLUSHALL")
-
-
-def take_the_master_back(c, master, *replicas):
-    """Steps 1 to 4 of "A foreign Redis has joined". Returns the number of keys that step 3 has shown on each host."""
-    hosts, own = (master, *replicas), {"10.0.0.12": c.address(master.name)}
-    for host in hosts:
-        host.type("systemctl stop $R-sentinel")
-    stop_staging(c)
-    sizes = [int(host.type("$R-cli DBSIZE").split()[0]) for host in hosts]
-    master.type("svipctl history")
-    for host, size in zip(hosts, sizes):
-        copy = Entry("A foreign Redis has joined").keep_copy(host)
-        assert ("old" in read_kept_keys(host, copy)) == bool(size)
-    for _ in range(2):
-        master.type("$R-cli -e REPLICAOF NO ONE && $R-cli -e CONFIG REWRITE")
-        for host in replicas:
-            host.type("$R-cli -e REPLICAOF 10.0.0.12 6379 && $R-cli -e CONFIG REWRITE", own=own)
-    for host in hosts:
-        host.follows("Point the Sentinels at the master", own=own)
-    return sizes
-
-
-def forget_staging(c, hosts):
-    list_masters = "sentinel_cli -e SENTINEL MASTERS"
-    for host in hosts:
-        eventually(lambda: "failover_in_progress" not in host.type(list_masters, says="flags"),
-                   f"the Sentinel on {host.name} has ended its failover", every=1)
-    for host in hosts:
-        host.follows("Reset the Sentinels")
-    assert [(view["replicas"], view["sentinels"]) for view in c.views().values()] == [(2, 3)] * 3
-
-
-def restore(master, file, auto_failover):
-    shutil.copy(file, master.path("/root/backup.rdb"))
-    left_out = WITHOUT_PAUSE if auto_failover == "off" else {}
-    master.follows("Restore a backup", says=" restored exit", own=left_out)
-
-
-@on_hosts
-def test_a_foreign_master_is_stopped_before_its_data_has_arrived(make_cluster, product):
-    c, h1, h2, h3 = begin(make_cluster, product, auto_failover="off")
-    keys = fill(c, "h1", "before")
-    let_staging_take_over(c, h1, "repl-diskless-sync-delay 300\n")  # as long as the transfer of much data
-    eventually(lambda: info(c, "h1").get("master_host") == c.address("client"), "h1 follows staging", patience=60, every=0.5)
-    assert min(take_the_master_back(c, h1, h2, h3)) > len(keys)
-    assert served(c, *keys) == "h1"
-    forget_staging(c, (h1, h2, h3))
-    whole_again(c, (h1, h2, h3), keys)
-
-
-@on_hosts
-@pytest.mark.parametrize("auto_failover", ["on", "off"])
-def test_a_foreign_master_has_overwritten_the_data(make_cluster, product, auto_failover):
-    c, *hosts = begin(make_cluster, product, auto_failover=auto_failover)
-    h1, h2, _ = hosts
-    keys = fill(c, "h1", "before")
-    eventually(lambda: call(c, "h2", "EXISTS", keys[-1]), "h2 has all writes")
-    h2.follows("Take a backup")
-    backup, = h2.path("/root").glob("backup-*.rdb")
-    for name in c.nodes:  # Sentinel waits that long, by default 3 minutes, before it points the replicas at staging.
-        with c.redis(name, SENTINEL_PORT) as s:
-            s.call("SENTINEL", "SET", "mymaster", "failover-timeout", 10000)
-    let_staging_take_over(c, h1)
-    eventually(lambda: not any(info(c, name).get("db0") or info(c, name)["loading"] == "1" for name in c.nodes), "all hosts are empty",
-               patience=70, every=1)
-
-    if auto_failover == "on":
-        eventually(c.holders, "svipd has moved the master back", patience=60)
-        stop_staging(c)
-        assert [host.type("$R-cli DBSIZE") for host in hosts] == ["0 exit 0"] * 3
-    else:
-        eventually(lambda: all(info(c, name).get("master_host") == c.address("client") for name in c.nodes), "all hosts follow staging",
-                   patience=70, every=1)
-        assert take_the_master_back(c, *hosts) == [0] * 3
-    for host in hosts:  # Redis removes the old append-only file only when it has written the new one.
-        eventually(lambda: not host.sh("grep -rla before /var/lib/$R || true").strip(),
-                   f"no file on {host.name} has the old keys", every=1)
-    eventually(c.holders, c.describe, patience=40)
-    forget_staging(c, hosts)
-    master, = (host for host in hosts if host.name in c.holders())
-    restore(master, backup, auto_failover)
-    whole_again(c, hosts, keys)
 
 
 @on_hosts

@@ -2,36 +2,17 @@
 """The entries of doc/RUNBOOK.md in which the operator chooses the master: of several, or none."""
 
 import re
-import time
 
 import pytest
 from automatic import break_replication, call, info
 from netns import eventually
 from procedures import SAFE, begin, fill, needs_hosts, on_hosts, served, whole_again
-from runbook import Entry, read_kept_keys
+from runbook import REPLICAOF, Entry, bring_back, read_kept_keys
 from servers import REDIS_PASSWORD
 
 POINT = Entry("Point the Sentinels at the master")
 NO_MASTER = Entry("No Redis is a master")
-REPLICAOF = "$R-cli -e REPLICAOF 10.0.0.12 6379 && $R-cli -e CONFIG REWRITE"
 SYNCED = "appendonly yes\nappendfsync always\n"
-
-
-def bring_back(c, hosts, off, master, slowly=False):
-    """Returns the keys in the copy. A slow operator gives Redis the time to copy a master."""
-    entry = Entry("Bring back a host that was off")
-    own = {"10.0.0.11": c.address(off.name), "10.0.0.12": c.address(master.name)}
-    others = [host for host in hosts if host is not off]
-    for host in others:
-        entry.type(host, "ip route replace blackhole 10.0.0.11", own=own)
-    off.switch_on()
-    time.sleep(15 if slowly else 0)
-    copy = entry.keep_copy(off)
-    off.follows("Point the Sentinels at the master", own=own)
-    entry.type(off, REPLICAOF, own=own)
-    for host in others:
-        entry.type(host, "ip route del blackhole 10.0.0.11", own=own)
-    return read_kept_keys(off, copy)
 
 
 def overwrite_sentinel_conf(c, host, master):
