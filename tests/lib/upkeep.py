@@ -14,16 +14,28 @@ from servers import write
 GUIDE = "appendonly yes\nmin-replicas-to-write 1\n"
 
 
+def write_packaged_files(host: Host) -> None:
+    r = host.product
+    common = f"bind 127.0.0.1\ndir /var/lib/{r}\n"
+    write(host.root / f"etc/{r}/{r}.conf", common, *host.owner)
+    write(host.root / f"etc/{r}/sentinel.conf",
+          common + "sentinel monitor mymaster 127.0.0.1 6379 2\n", *host.owner)
+    write(host.root / f"var/lib/{r}/.keep", "", *host.owner)
+
+
+def reinstall(host: Host) -> None:
+    """Gives a host that is off the files of a new machine."""
+    for directory in f"var/lib/{host.product}", f"etc/{host.product}", "etc/svipd":
+        shutil.rmtree(host.root / directory)
+    (host.root / "etc/svipd").mkdir()
+    write_packaged_files(host)
+
+
 class NewHost(DefaultUserHost):
     """A machine as the packages leave it: its servers belong to no cluster."""
 
     def _install_redis(self, owner: tuple[int, int], redis: str = "", sentinel: str = "") -> None:
-        r = self.product
-        common = f"bind 127.0.0.1\ndir /var/lib/{r}\n"
-        write(self.root / f"etc/{r}/{r}.conf", common, *owner)
-        write(self.root / f"etc/{r}/sentinel.conf",
-              common + "sentinel monitor mymaster 127.0.0.1 6379 2\n", *owner)
-        write(self.root / f"var/lib/{r}/.keep", "", *owner)
+        write_packaged_files(self)
         (self.root / "etc/apt/apt.conf.d").mkdir(parents=True)
 
     def _install_svipd(self, settings: dict[str, str]) -> None:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""The procedures of doc/OPERATE.md that stop or overwrite every Redis must not lose its data."""
+"""The procedures that stop, save or overwrite a Redis must not lose its data."""
 
 from concurrent.futures import ThreadPoolExecutor
 
@@ -7,6 +7,7 @@ import pytest
 from automatic import call
 from netns import eventually
 from procedures import begin, fill, read_section, served
+from runbook import Entry, read_kept_keys
 from servers import needs_systemd
 from upkeep import GUIDE, check_failover, stop_servers, stop_svipd, wait_ready
 
@@ -74,3 +75,20 @@ def test_a_tool_restarts_every_redis_at_once_during_a_pause(make_cluster):
     wait_ready(c, hosts)
     assert (served(c), c.epoch()) == ("h1", 0)
     check_failover(c, hosts, writer)
+
+
+def test_a_copy_keeps_a_snapshot_that_redis_has_not_loaded(make_cluster):
+    """After `appendonly yes` in redis.conf, Redis starts empty beside its snapshot."""
+    c, *hosts = begin(make_cluster, "redis", redis="")
+    h1 = hosts[0]
+    keys = fill(c, "h1", "key")
+    stop_svipd(c, hosts)
+    stop_servers(hosts)
+    h1.sh("echo appendonly yes >>/etc/$R/$R.conf; systemctl start $R-server")
+    assert not call(c, "h1", "EXISTS", *keys)
+    call(c, "h1", "SET", "since-the-start", "1")
+
+    copy = Entry("No Redis is a master").keep_copy(h1)
+    assert "since-the-start" in read_kept_keys(h1, copy)
+    checked = h1.sh(f"for file in {copy}/dump.rdb*; do $R-check-rdb $file; done")
+    assert f" {len(keys) + 1} keys read" in checked

@@ -98,8 +98,7 @@ def set_up_servers(source, new, recognised, own=None):
     """
     step = re.search("Install the packages(.*?)```", read_section("Replace a host"), re.S)[1]
     headings = {"keep-the-system-from-restarting-redis": "Keep the system from restarting Redis",
-                "make-a-crash-short": "Make a crash short",
-                "keep-a-copy-of-the-data": "Keep a copy of the data"}
+                "make-a-crash-short": "Make a crash short"}
     for link in re.findall(r"#([\w-]+)\)", step):
         if link == "how-to-use-the-commands-on-this-page":
             recognised = recognise_product(new)
@@ -143,6 +142,8 @@ def test_an_added_host_takes_over_and_keeps_a_copy_of_its_old_data(make_cluster,
     writer = c.writer(rate=20)
     new = c.add(NewHost(c, "h4", {}, product=product))
     new.sh("systemctl start $R-server; $R-cli -e SET former-use 1")
+    assert "(RUNBOOK.md#keep-a-copy" in read_section("Replace a host").split("Install the")[0]
+    new.follows("Keep a copy of the data")
     without_sentinel = {"start $R-server $R-sentinel": "start $R-server"}
     set_up_servers(h2, new, product, own={} if sentinel else without_sentinel)
     assert not call(c, "h4", "EXISTS", "former-use")
@@ -162,6 +163,29 @@ def test_an_added_host_takes_over_and_keeps_a_copy_of_its_old_data(make_cluster,
     h1.sh(f"svipctl handover --to {c.address('h4')}")
     wait_ready(c, hosts)
     assert served(c) == "h4"
+    check_failover(c, hosts, writer)
+
+
+def test_a_running_replica_is_removed_from_four_hosts(make_cluster):
+    """Three Redis servers and three Sentinels remain, so neither condition asks for a change."""
+    c, h1, h2, h3 = begin_with_guide(make_cluster, "redis")
+    writer = c.writer(rate=20)
+    new = c.add(NewHost(c, "h4", {}, product="redis"))
+    set_up_servers(h2, new, "redis")
+    c.nodes, c.sentinels = [*c.nodes, "h4"], [*c.sentinels, "h4"]
+    apply_members(c, h2, "svipctl config apply new.conf --absent-ok 10.0.0.14")
+    start_new_svipd(h2, new)
+    wait_ready(c, (h1, h2, h3, new))
+
+    h3.follows("Remove a host", 1)
+    hosts = h1, h2, new
+    c.nodes, c.sentinels = ["h1", "h2", "h4"], ["h1", "h2", "h4"]
+    apply_members(c, h2, "svipctl config apply new.conf")
+    disable_services(h3)
+    h3.sh(f"rm {CONF}.before")
+    forget_address(h1, c.address("h3"), hosts)
+    assert (served(c), c.epoch()) == ("h1", 0)
+    restart_cluster(c, hosts)
     check_failover(c, hosts, writer)
 
 

@@ -19,7 +19,7 @@ from resp import pairs
 from runbook import (WITHOUT_PAUSE, Entry, append_zeros, copy_for_rescue, read_copy, read_kept_keys,
                      restore)
 from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, Bare, Protected, Server, recipes, write
-from upkeep import copy_files
+from upkeep import copy_files, reinstall
 
 
 @pytest.mark.ci
@@ -121,7 +121,10 @@ def test_the_replicas_have_priority_0_and_one_misses_the_failover(make_cluster, 
     eventually(lambda: call(c, "h3", "GET", "probe") and "replica-stranded" not in causes(c, "h3"), "h3 follows h2")
     call(c, "h3", "ACL", "SETUSER", "sentinel", "+@all")
     call(c, "h3", "CONFIG", "REWRITE")
+    Entry("No replica can be promoted").quote("(#rescue-writes-from-a-former-master)")
+    copy = copy_for_rescue(h1)
     h1.sh("systemctl start $R-server")
+    assert "old" in read_copy(h1, copy)
     start_again(c, (h1, h2, h3))
 
 
@@ -150,7 +153,10 @@ def test_a_failover_is_pending_and_then_overdue(make_cluster, product):
     h2.reports("auto-failover is paused")
     h2.type("svipctl auto-failover resume", "resumed")
 
+    Entry("The failover is overdue").quote("(#rescue-writes-from-a-former-master)")
+    copy = copy_for_rescue(h1)
     h1.sh("systemctl start $R-server")
+    assert "old" in read_copy(h1, copy)
     for host in h1, h2, h3:
         host.type("$R-cli ACL SETUSER sentinel +slaveof", "OK")
         host.enters("CONFIG REWRITE", "", REDIS_PASSWORD)
@@ -267,7 +273,11 @@ def test_two_hosts_are_lost_and_come_back(make_cluster, product, how):
 
     h2.follows("Most hosts are lost for good", says="NOAUTH", status=1, password="wrong")
     assert h2.sh("systemctl is-active svipd $R-sentinel; ip route show type blackhole").split() == ["active"] * 2
-    for _ in range(2):
+    for repeated in False, True:
+        if repeated and how == "old master last":
+            Entry("Most hosts are lost for good").quote("2 and 3 if the survivor reboots")
+            h2.reboot()
+            eventually(lambda: h2.systemctl("is-active", "test.target")[0] == 0, "its services run")
         h2.follows("Most hosts are lost for good")
         for command in "svipd -c", "ip addr replace 10.0.0.50/32 dev eth0", "arping -U -c 3 -I eth0 10.0.0.50":
             h2.type(command)
@@ -466,12 +476,7 @@ def test_a_host_is_replaced_from_top_to_bottom(make_cluster, product, address):
         c.heal()
         c.nodes[2] = c.sentinels[2] = "h4"
     variables = f"NEW={c.address(new.name)}"
-    for directory in f"var/lib/{product}", f"etc/{product}", "etc/svipd":
-        shutil.rmtree(new.root / directory)
-    (new.root / "etc/svipd").mkdir()
-    for path, text in ((f"etc/{product}/{product}.conf", f"bind 127.0.0.1\ndir /var/lib/{product}\n"), (f"var/lib/{product}/.keep", ""),
-                       (f"etc/{product}/sentinel.conf", f"bind 127.0.0.1\ndir /var/lib/{product}\nsentinel monitor mymaster 127.0.0.1 6379 2\n")):
-        write(new.root / path, text, *new.owner)  # as the packages leave them
+    reinstall(new)
     new.switch_on()
 
     new.repeats("Replace a host")
@@ -546,6 +551,22 @@ def test_a_flushall_is_undone(make_cluster, product, mode):
         keys += fill(c, "h1", f"after the {incident} repair")
         h1.follows("Undo an accidental FLUSHALL", 1, says="^no FLUSHALL", status=1, own={"FILE": file, "OFFSET": offset})
     whole_again(c, (h1, h2, h3), keys)
+
+
+@needs_hosts
+@pytest.mark.parametrize("undone", [0, 1], ids=["older", "newer"])
+def test_one_of_two_flushalls_is_undone(make_cluster, undone):
+    c, *hosts = begin(make_cluster, "redis", redis=SAFE)
+    erased = []
+    for prefix in "older", "newer":
+        call(c, "h1", "SET", "old", "1")
+        erased.append(fill(c, "h1", prefix))
+        call(c, "h1", "FLUSHALL")
+    said = hosts[0].follows("Undo an accidental FLUSHALL")
+    file, offset = re.findall(r"(\S+):(\d+):flushall", said, re.I)[undone]
+    hosts[0].follows("Undo an accidental FLUSHALL", 1, own={"FILE": file, "OFFSET": offset})
+    assert not call(c, served(c), "EXISTS", *erased[1 - undone])
+    whole_again(c, hosts, erased[undone])
 
 
 @on_hosts

@@ -2,15 +2,17 @@
 """The entry "A foreign Redis has joined" of doc/RUNBOOK.md, for each role of that Redis."""
 
 import pytest
-from automatic import call, info
+from automatic import break_replication, call, info
 from cluster import SENTINEL_PORT
 from netns import eventually
-from procedures import begin, fill, on_hosts, served, whole_again
-from runbook import Entry, read_kept_keys, restore
+from procedures import begin, fill, needs_hosts, on_hosts, served, whole_again
+from runbook import Entry, bring_back, read_kept_keys, restore
 from servers import REDIS_PASSWORD, write
 
+FOREIGN = Entry("A foreign Redis has joined")
 
-def start_staging(c, redis):
+
+def start_staging(c, redis, with_sentinel=True):
     """Starts an empty Redis and its Sentinel on the client's host, with production's master name and passwords, and lets it copy the VIP."""
     common = f"bind *\nprotected-mode no\nrequirepass {REDIS_PASSWORD}\n"
     for path, text in (("redis-6379.d/redis.conf", f"masterauth {REDIS_PASSWORD}\nuser sentinel on >its-own &* ~* +@all\n{redis}"),
@@ -19,7 +21,8 @@ def start_staging(c, redis):
         conf = c.hosts["client"].dir / path
         write(conf, f"{common}dir {conf.parent}\n{text}")
     c.start_redis("client")
-    c.start_sentinel("client")
+    if with_sentinel:
+        c.start_sentinel("client")
     eventually(lambda: call(c, "client", "REPLICAOF", c.all_vips()[0], 6379), "staging copies production")
 
 
@@ -46,7 +49,7 @@ def take_the_master_back(c, master, *replicas):
     sizes = [int(host.type("$R-cli DBSIZE").split()[0]) for host in hosts]
     master.type("svipctl history")
     for host, size in zip(hosts, sizes):
-        copy = Entry("A foreign Redis has joined").keep_copy(host)
+        copy = FOREIGN.keep_copy(host)
         assert ("old" in read_kept_keys(host, copy)) == bool(size)
     for _ in range(2):
         master.type("$R-cli -e REPLICAOF NO ONE && $R-cli -e CONFIG REWRITE")
@@ -65,6 +68,64 @@ def forget_staging(c, hosts):
     for host in hosts:
         host.follows("Reset the Sentinels")
     assert [(view["replicas"], view["sentinels"]) for view in c.views().values()] == [(2, 3)] * 3
+
+
+@needs_hosts
+def test_a_foreign_redis_is_only_a_replica(make_cluster):
+    c, *hosts = begin(make_cluster, "redis")
+    keys = fill(c, "h1", "before")
+    start_staging(c, "", with_sentinel=False)
+    hosts[0].reports("Sentinel may promote 10.77.0.99")
+    eventually(lambda: all(view["replicas"] == 3 for view in c.views().values()), c.views)
+
+    c.end("client", "redis-6379")
+    assert all(int(FOREIGN.type(host, "$R-cli DBSIZE").split()[0]) > len(keys) for host in hosts)
+    FOREIGN.quote("Skip this step unless you have stopped your Sentinels")
+    forget_staging(c, hosts)
+    assert served(c, *keys) == "h1"
+    whole_again(c, hosts, keys)
+
+
+@needs_hosts
+def test_a_foreign_redis_is_named_as_the_master_but_is_still_a_replica(make_cluster):
+    c, *hosts = begin(make_cluster, "valkey", auto_failover="off")
+    keys = fill(c, "h1", "before")
+    start_staging(c, "")
+    hosts[0].reports("the master, 10.77.0.99:6379, is not in `nodes`")
+    eventually(lambda: not c.holders(), "the VIP is down")
+
+    assert min(take_the_master_back(c, *hosts)) > len(keys)
+    assert served(c, *keys) == "h1"
+    forget_staging(c, hosts)
+    whole_again(c, hosts, keys)
+
+
+@needs_hosts
+def test_only_a_replica_has_escaped_the_foreign_master_while_a_host_is_off(make_cluster):
+    c, *hosts = begin(make_cluster, "redis", "appendonly yes\nappendfsync always\n",
+                      auto_failover="off")
+    h1, h2, h3 = hosts
+    keys = fill(c, "h1", "before")
+    eventually(lambda: all(call(c, name, "EXISTS", keys[-1]) for name in c.nodes),
+               "the replicas have all writes")
+    break_replication(c, "h2")
+    newest = fill(c, "h1", "newest")
+    eventually(lambda: call(c, "h3", "EXISTS", newest[-1]), "h3 has all writes")
+    h3.switch_off()
+    let_staging_take_over(c, h1)
+    eventually(lambda: "db0" not in (facts := info(c, "h1")) and facts["loading"] == "0",
+               "h1 is empty", patience=70, every=1)
+
+    FOREIGN.quote("unless only another host still has the data")
+    kept, lost = take_the_master_back(c, h2, h1)
+    assert kept > len(keys) and lost == 0 and served(c, *keys) == "h2"
+    for setting, value in ("masteruser", ""), ("masterauth", REDIS_PASSWORD):
+        call(c, "h2", "CONFIG", "SET", setting, value)
+    call(c, "h2", "CONFIG", "REWRITE")
+    FOREIGN.quote("(#bring-back-a-host-that-was-off)")
+    assert bring_back(c, hosts, h3, h2, slowly=True) >= set(newest)
+    forget_staging(c, hosts)
+    whole_again(c, hosts, keys)
 
 
 @on_hosts

@@ -21,13 +21,20 @@ def overwrite_sentinel_conf(c, host, master):
     conf.write_text(re.sub(r"(sentinel monitor mymaster) \S+", rf"\1 {c.address(master)}", text))
 
 
-def point_the_sentinels(c, up, keys, down=None, svipd_runs=True):
-    """Follows the entry among several masters. Redis does not run on the host `down`.
+def stop_waiting_for_absent_host(c, host):
+    POINT.quote("`svipctl status` says `has a new id`")
+    host.reports("^! [^!]*has a new id[^!]*--absent-ok")
+    host.sh(re.search(r"svipctl config apply .*", c.status(host.name)["problems"][0]["next"])[0])
+
+
+def point_the_sentinels(c, up, keys, down=None, svipd_runs=True, several=True,
+                        has_new_ids=False):
+    """Follows the entry. Redis does not run on the host `down`.
     Returns the chosen host, and the copy of each host."""
     running = [host for host in up if host is not down]
     masters = [host for host in running if POINT.type(host, "$R-cli ROLE").startswith("master")]
-    assert len(masters) > 1
-    copies = {host: POINT.keep_copy(host) for host in up}
+    assert (len(masters) > 1) == several
+    copies = {host: POINT.keep_copy(host) for host in up if several or host not in masters}
     POINT.quote("choose the one that lacks the fewest")
     real = max(masters, key=lambda host: call(c, host.name, "EXISTS", *keys))
     own = {"10.0.0.12": c.address(real.name)}
@@ -47,6 +54,8 @@ def point_the_sentinels(c, up, keys, down=None, svipd_runs=True):
     if not svipd_runs:
         for host in up:
             host.sh("systemctl start svipd")
+    if has_new_ids:
+        stop_waiting_for_absent_host(c, real)
     assert served(c, *keys) == real.name
     if down:
         down.sh("systemctl start $R-server")
@@ -107,6 +116,38 @@ def test_the_last_holder_is_a_stale_master(make_cluster, svipd):
 
     real, copies = point_the_sentinels(c, hosts, keys, svipd_runs=svipd == "runs")
     assert real is not h1 and "stray" in read_kept_keys(h1, copies[h1])
+    whole_again(c, hosts, keys)
+
+
+@needs_hosts
+@pytest.mark.parametrize("product, former", [("valkey", "down"), ("redis", "off")])
+def test_one_master_runs_and_the_sentinels_name_a_former_one(make_cluster, product, former):
+    c, *hosts = begin(make_cluster, product, redis=SYNCED)
+    h1, *others = hosts
+    c.isolate("h1")
+    stray = fill(c, "h1", "stray")
+    if former == "down":
+        h1.sh("systemctl stop $R-server $R-sentinel")
+    else:
+        h1.switch_off()
+    c.heal()
+    keys = fill(c, served(c), "since-the-failover")
+    eventually(lambda: all(call(c, host.name, "EXISTS", keys[-1]) for host in others),
+               "the replica follows the new master", patience=60)
+    up = hosts if former == "down" else others
+    for host in others:
+        host.sh("systemctl stop $R-sentinel")
+        overwrite_sentinel_conf(c, host, "h1")
+    for host in up:
+        host.sh("systemctl start $R-sentinel")
+
+    if former == "down":
+        _, copies = point_the_sentinels(c, up, keys, down=h1, several=False)
+        kept = read_kept_keys(h1, copies[h1])
+    else:
+        real, _ = point_the_sentinels(c, up, keys, several=False, has_new_ids=True)
+        kept = bring_back(c, hosts, h1, real, slowly=True)
+    assert kept >= set(stray)
     whole_again(c, hosts, keys)
 
 

@@ -13,6 +13,8 @@ from cluster import SENTINEL_PORT
 from netns import eventually
 from procedures import SAFE, begin, fill, needs_hosts, on_hosts, served, whole_again
 from runbook import Entry, read_kept_keys
+from upkeep import (check_failover, check_new_member, copy_files, forget_address, reinstall,
+                    start_new_svipd)
 
 PENDING = Entry("A failover is pending")
 TWO_HOLDERS = Entry("SvipdTwoHolders")
@@ -31,6 +33,16 @@ def freeze_the_leader(c, h1, event):
         sentinel.read()
         os.kill(pid, signal.SIGSTOP)
     return pid, handover
+
+
+def cut_off_the_leader(c, h1, h2):
+    """The Sentinel on h1 promotes its own Redis, and cannot tell the others. h2 resumes writes."""
+    pid, handover = freeze_the_leader(c, h1, "+selected-slave")
+    c.isolate("h1")
+    os.kill(pid, signal.SIGCONT)
+    handover.communicate(timeout=90)
+    h2.reports("may still move the master")
+    assert served(c) == "h2"
 
 
 def bring_the_leader_back(hosts, holder, repair):
@@ -55,14 +67,9 @@ def bring_the_leader_back(hosts, holder, repair):
 def test_a_silent_leader_completes_its_failover(make_cluster, product):
     c, *hosts = begin(make_cluster, product, redis=SAFE)
     h1, h2, _ = hosts
-    pid, handover = freeze_the_leader(c, h1, "+selected-slave")
-    c.isolate("h1")
-    os.kill(pid, signal.SIGCONT)
-    handover.communicate(timeout=90)
-    h2.reports("may still move the master")
+    cut_off_the_leader(c, h1, h2)
     for alert in "SvipdHostDown", "SvipdSentinelDown":
         Entry(alert).quote("says `may still move the master`, follow [A failover is pending]")
-    assert served(c) == "h2"
     keys = fill(c, "h2", "at-risk")
 
     assert bring_the_leader_back(hosts, h2, c.heal) is h1
@@ -82,6 +89,46 @@ def test_a_silent_leader_has_promoted_nobody(make_cluster):
     assert bring_the_leader_back(hosts, h2, h1.switch_on) is h2
     handover.communicate(timeout=90)
     whole_again(c, hosts, keys)
+
+
+@needs_hosts
+def test_a_silent_leader_is_brought_back_at_once_in_a_cache(make_cluster):
+    c, *hosts = begin(make_cluster, "redis", redis=SAFE)
+    keys = fill(c, "h1", "before")
+    cut_off_the_leader(c, *hosts[:2])
+
+    PENDING.quote("as in a cache, do only step 3")
+    c.heal()
+    c.wait_holder("h1", patience=90)
+    whole_again(c, hosts, keys)
+
+
+@needs_hosts
+def test_a_silent_leader_is_lost_for_good(make_cluster):
+    c, *hosts = begin(make_cluster, "redis", redis=SAFE)
+    h1, h2, h3 = hosts
+    cut_off_the_leader(c, h1, h2)
+    keys = fill(c, "h2", "at-risk")
+
+    h2.follows("Take a backup")
+    PENDING.quote("If its host is lost for good, power it off")
+    h1.switch_off()
+    c.heal()
+    PENDING.quote("[replace that host](OPERATE.md#replace-a-host)")
+    writer = c.writer(rate=20)
+    forget_address(h2, c.address("h1"), sentinels=[])
+    reinstall(h1)
+    h1.switch_on()
+    h1.follows("Replace a host")
+    copy_files(h3, h1, lambda: h3.follows("Replace a host", 1, variables=f"NEW={h1.host.ip4}"))
+    h1.follows("Replace a host", 2)
+    start_new_svipd(h3, h1)
+    for host in h2, h3:
+        host.follows("Reset the Sentinels")
+    check_new_member(h1)
+    eventually(lambda: "may still move" not in h2.sh("svipctl status || :"), "the warning ends")
+    assert served(c, *keys) == "h2"
+    check_failover(c, hosts, writer)
 
 
 def count_votes(c, host):
@@ -114,3 +161,4 @@ def test_one_of_two_holders_is_stopped(make_cluster, product):
 
     whole_again(c, hosts, keys)
     assert not call(c, "h1", "EXISTS", *stray) and read_kept_keys(h1, copy) >= set(stray)
+    check_failover(c, hosts, c.writer(rate=20))
