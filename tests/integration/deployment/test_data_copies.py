@@ -7,7 +7,7 @@ import pytest
 from automatic import call
 from netns import eventually
 from procedures import begin, fill, read_section, served
-from runbook import Entry, read_kept_keys
+from runbook import Entry, copy_for_rescue, read_copy, read_kept_keys
 from servers import needs_systemd
 from upkeep import GUIDE, check_failover, stop_servers, stop_svipd, wait_ready
 
@@ -77,9 +77,10 @@ def test_a_tool_restarts_every_redis_at_once_during_a_pause(make_cluster):
     check_failover(c, hosts, writer)
 
 
-def test_a_copy_keeps_a_snapshot_that_redis_has_not_loaded(make_cluster):
+@pytest.mark.parametrize("product, file", [("redis", "dump.rdb"), ("valkey", "6379.rdb")])
+def test_a_copy_keeps_a_snapshot_that_redis_has_not_loaded(make_cluster, product, file):
     """After `appendonly yes` in redis.conf, Redis starts empty beside its snapshot."""
-    c, *hosts = begin(make_cluster, "redis", redis="")
+    c, *hosts = begin(make_cluster, product, f"dbfilename {file}\n")
     h1 = hosts[0]
     keys = fill(c, "h1", "key")
     stop_svipd(c, hosts)
@@ -90,5 +91,9 @@ def test_a_copy_keeps_a_snapshot_that_redis_has_not_loaded(make_cluster):
 
     copy = Entry("No Redis is a master").keep_copy(h1)
     assert "since-the-start" in read_kept_keys(h1, copy)
-    checked = h1.sh(f"for file in {copy}/dump.rdb*; do $R-check-rdb $file; done")
-    assert f" {len(keys) + 1} keys read" in checked
+    h1.sh(f"grep -q since-the-start {copy}/{file}")
+    options = "--appendonly no --dbfilename dump.rdb~"
+    Entry("Keep a copy of the data").quote(options)
+    own = {"/var/lib/${R:?}": copy, "--daemonize yes": f"--daemonize yes {options}",
+           "dump.rdb": file}
+    assert set(read_copy(h1, copy_for_rescue(h1, own=own))) >= set(keys)
