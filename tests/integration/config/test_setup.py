@@ -252,8 +252,6 @@ def test_the_acl_users_of_the_manual_work_with_two_masters(make_cluster):
         set_user(c, port, "svipd", "on", ">r3dis", *redis.split())
     set_user(c, SENTINEL_PORT, "svipd", "on", ">s3ntinel", *sentinel.split())
     args = *THREE_VIPS[:4], "--sentinel-user", "svipd", "--redis-user", "svipd"
-    setup.assert_refused(setup.type_answers(["s3ntinel\n"], *args), "+sentinel|masters")
-    set_user(c, SENTINEL_PORT, "svipd", "+sentinel|masters")
     setup.assert_refused(setup.type_answers(["s3ntinel\n", "mistyped\n"], *args),
                          "Redis rejects this password for the user svipd")
     conf = setup.assert_accepted(setup.type_answers(["s3ntinel\n", "r3dis\n"], *args))["svipd.conf"]
@@ -262,6 +260,8 @@ def test_the_acl_users_of_the_manual_work_with_two_masters(make_cluster):
         with c.redis("h2", port) as server:
             assert "user=svipd" in server.call("CLIENT", "LIST")
     assert [c.holders(vip) for vip in c.all_vips()] == [{"h1"}, {"h1"}]
+    set_user(c, SENTINEL_PORT, "svipd", "-sentinel|masters")
+    setup.assert_refused(setup.type_answers(["s3ntinel\n"], *args), "+sentinel|masters")
 
 
 @pytest.mark.ci
