@@ -11,7 +11,7 @@
 enum {
 	SET_ARP_STEPS_MAX = 16, /* announcements in one burst */
 	SET_PATH_MAX = 256,
-	SET_SECRET_MAX = 256,
+	SET_SECRET_MAX = 1024, /* bytes of a password's file, with a NUL */
 	SET_KEYS_MAX = 2,
 	SET_WARNINGS_MAX = 4,
 	SET_WARNING_MAX = 640, /* bytes of a warning, with its file name and the NUL */

@@ -461,7 +461,7 @@ def test_a_password_is_never_cut_and_its_file_is_one_that_svipd_accepts(make_clu
     c = one_host(make_cluster)
     netns.eventually(lambda: attempt(c).stdout.count("is down, and left out") == 2, "the file is stable", every=0.5)
     assert_refused(attempt(c, "--sentinel-user", "svipd"), "--sentinel-user: needs --sentinel-password-file")
-    longest = "p" * 254
+    longest = "p" * 1022
     options = "--sentinel-password-file", "--redis-password-file"
     files = [c.write_key(longest, name=name) for name in ("sentinel.password", "redis.password")]
     given = options[0], files[0], options[1], files[1]
@@ -476,7 +476,7 @@ def test_a_password_is_never_cut_and_its_file_is_one_that_svipd_accepts(make_clu
         for text in (longest + "p\n", longest * 3, f"{longest}\n# a remark\n"):
             file.write_text(text)
             assert_refused(attempt(c, *given), f"{file}: is too long")
-            assert "at most 255 bytes" in check_generated(c, good.stdout).stderr
+            assert "at most 1023 bytes" in check_generated(c, good.stdout).stderr
         file.unlink()
         os.mkfifo(file)
         assert_refused(attempt(c, *given), f"{file}: is not a regular file")

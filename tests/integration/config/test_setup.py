@@ -194,7 +194,7 @@ def test_each_password_is_asked_for_once_and_tried(make_cluster):
                            ([sentinel, "mistyped\n"], "Redis rejects this password"),
                            (["\n"], "--sentinel-password-file"),
                            ([sentinel, "\x04"], "--redis-password-file"),
-                           ([sentinel, "x" * 300 + "\n"], "is too long")]:
+                           ([sentinel, "x" * 1023 + "\n"], "is too long")]:
         setup.assert_refused(setup.type_answers(answers), words)
     for answers in ["half\x03"], [sentinel, "\x03"]:
         setup.assert_refused(setup.type_answers(answers), "interrupted", -signal.SIGINT)
@@ -265,10 +265,33 @@ def test_the_acl_users_of_the_manual_work_with_two_masters(make_cluster):
 
 
 @pytest.mark.ci
+def test_passwords_of_1000_characters_work_from_the_prompt_to_a_handover(make_cluster):
+    redis, sentinel = ("Ab3-_." * 200)[:1000], ("9z+/Q=" * 200)[:1000]
+    c, setup = start_servers(make_cluster, has_user=False)
+    for name in c.nodes:
+        with c.redis(name) as r, c.redis(name, SENTINEL_PORT) as s:
+            r.call("CONFIG", "SET", "masterauth", redis)
+            s.call("SENTINEL", "SET", "mymaster", "auth-pass", redis)
+            s.call("SENTINEL", "CONFIG", "SET", "sentinel-pass", sentinel)
+    for port, password in (6379, redis), (SENTINEL_PORT, sentinel):
+        set_user(c, port, "default", f">{password}")
+    from_windows = c.dir / "from-windows"
+    from_windows.write_bytes(f"\ufeff{redis}\r\n".encode())
+    done = setup.type_answers([sentinel + "\n"], "--redis-password-file", from_windows)
+    assert setup.assert_accepted(done)["redis.password"] == redis + "\n"
+    done = setup.type_answers([sentinel + "\n", redis + "\n"])
+    start_svipd_with(c, setup.assert_accepted(done)["svipd.conf"])
+    assert "sentinel.conf" not in c.svipctl("h1", "check", timeout=60).stdout
+    done = c.svipctl("h1", "handover", "--now", "--to", c.address("h2"), timeout=100)
+    assert done.returncode == 0, done
+    c.wait_holder("h2")
+
+
+@pytest.mark.ci
 def test_secrets_are_private_and_belong_to_svipd_whatever_the_umask(make_cluster):
     c, setup = start_servers(make_cluster, hosts=1)
-    set_user(c, 6379, "default", ">" + "x" * 255)
-    (c.dir / "longest").write_text("x" * 255)
+    set_user(c, 6379, "default", ">" + "x" * 1023)
+    (c.dir / "longest").write_text("x" * 1023)
     login = "--redis-password-file", c.dir / "longest"
     for umask in "000", "777":
         done = setup.run_script(f"umask {umask}; {setup.format_command(*login)}")
