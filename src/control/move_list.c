@@ -377,6 +377,21 @@ move_list_add_own(struct move_list *l, const struct move *seen)
 	return move_list_add(l, &m);
 }
 
+bool
+move_list_has_holder(const struct move_list *l, const char *name)
+{
+	for (int i = 0; i < SVIP_INSTANCES_MAX; i++) {
+		if (strcmp(l->last_held[i].name, name) == 0)
+			return true;
+	}
+	/* Releases before 0.8.0 have stored no `last_held`, and peers never send it. */
+	for (int i = 0; i < l->n; i++) {
+		if (l->entry[i].move.held && strcmp(l->entry[i].move.name, name) == 0)
+			return true;
+	}
+	return false;
+}
+
 /* ---- what follows from other records ---- */
 
 /*

@@ -50,6 +50,12 @@ bool move_list_add_own(struct move_list *, const struct move *);
 void move_list_note_held(struct move_list *, const struct last_held *);
 
 /*
+ * Returns true if the instance's VIP has had a holder. That stays known when the moves of other
+ * instances have pushed all its records out of the list.
+ */
+bool move_list_has_holder(const struct move_list *, const char *name);
+
+/*
  * Sorts the list, and recomputes the members that depend on other records. Call it after adding
  * records. `now` is stored in `changed` where the loss has changed.
  */

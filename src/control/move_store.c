@@ -124,6 +124,35 @@ tell_verdicts(void)
 	}
 }
 
+/* ---- VIPs that have had a holder ---- */
+
+/*
+ * Tells the main process which VIPs have had a holder, because auto-failover does not move a master
+ * for the lack of a VIP that has never existed. The snapshot shows what the main process knows, so
+ * the next tick repeats a request that has failed, and covers an instance that a reload has added.
+ */
+static void
+tell_past_holders(void)
+{
+	const struct snapshot *snapshot = ipc_client_snapshot();
+	struct ipc_request r = { .kind = REQUEST_HAD_HOLDER };
+	bool told = false;
+
+	CORE_EACH(i, &snapshot->core) {
+		const struct slot *slot = &snapshot->slot[i];
+
+		if (slot->auto_failover.history_has_holder ||
+		    !move_list_has_holder(&list, slot->name))
+			continue;
+		memcpy(r.name, slot->name, sizeof(r.name));
+		if (!ipc_client_try(&r, NULL, NULL).ok)
+			return;
+		told = true;
+	}
+	if (told)
+		(void)ipc_client_report(NULL);
+}
+
 /* ---- the file ---- */
 
 static int
@@ -213,6 +242,7 @@ move_store_tick(void)
 		changed();
 	if (m.loaded || m.failed)
 		tell_verdicts();
+	tell_past_holders();
 	if (m.busy || clock_ms() < m.retry_at || (m.loaded && !m.dirty))
 		return;
 	if (m.loaded)

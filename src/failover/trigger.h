@@ -126,6 +126,9 @@ struct trigger_facts {
 	svip_ms load_unseen;    /* the last time at which this node saw no such load */
 	bool vip_seen;          /* another node says that it reaches the VIP */
 	bool vip_never_reached; /* this node has never reached the VIP, even while it was held */
+
+	/* On all nodes: */
+	bool history_has_holder; /* the history of moves shows that the VIP has had a holder */
 };
 
 struct trigger {

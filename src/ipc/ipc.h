@@ -84,6 +84,8 @@ enum ipc_request_kind {
 	REQUEST_TICKLE,  /* send the first `count` entries of snapshot->tickle */
 	/* Tell the notify script that the master change of `name` at `epoch` has caused `loss`. */
 	REQUEST_LOSS,
+	/* Note that the history of moves has a holder for the VIP of the instance `name`. */
+	REQUEST_HAD_HOLDER,
 };
 
 /* Each kind uses only the members that its comment names. */

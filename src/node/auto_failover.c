@@ -253,7 +253,8 @@ gather(int instance, const struct master_view *m, struct trigger_facts *f)
 		.misconf_ms = now - r->checked <= MISCONF_VALID_MS && r->misconf_since != 0
 		                  ? r->checked - r->misconf_since
 		                  : 0,
-		.reported = slot->auto_failover.reported };
+		.reported = slot->auto_failover.reported,
+		.history_has_holder = slot->auto_failover.history_has_holder };
 	if (master_of(instance)->probes != NULL) {
 		f->host = master_of(instance)->probes->host.found;
 		f->vip = master_of(instance)->probes->vip.found;

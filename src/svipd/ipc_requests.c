@@ -191,6 +191,11 @@ ipc_requests_carry_out(const struct ipc_request *r, struct snapshot *snapshot)
 			break;
 		notify_loss(s, r->epoch, &r->loss);
 		return reply(true);
+	case REQUEST_HAD_HOLDER:
+		s = core_find(&d->core, crypto_id64(r->name), 0);
+		if (s != -1)
+			d->slot[s].auto_failover.history_has_holder = true;
+		return reply(s != -1);
 	case REQUEST_CHECK:
 		if (clock_ms() - selftest_result()->when >= CHECK_AGAIN_MS)
 			selftest_start(d->loop, !d->set->observe, ipc_server_news);

@@ -15,6 +15,7 @@ scenario_stories = \
 	%D%/test_everyday.c \
 	%D%/test_expedite.c \
 	%D%/test_final_save.c \
+	%D%/test_first_start.c \
 	%D%/test_following.c \
 	%D%/test_full_disk.c \
 	%D%/test_forced.c \

@@ -200,6 +200,8 @@ const char *svipctl_wait_ready(int host, int ms);
 #define replica_check(host) svipctl(host, "GET /replica")
 /* Returns the text of a state file, such as ".priorities"; NULL if there is none. */
 const char *state_file(int host, const char *ending);
+/* Replaces the text of a state file. NULL removes the file. */
+void replace_state_file(int host, const char *ending, const char *content);
 
 /* ---- Redis and Sentinel ---- */
 

@@ -306,6 +306,23 @@ the_history_keeps_every_field_when_it_is_written_again(void **state)
 	}
 }
 
+/* auto-failover needs that proof after a boot of all hosts. */
+static void
+the_history_proves_that_the_vip_has_had_a_holder(void **state)
+{
+	static struct move_list list;
+	char text[4096];
+
+	for (size_t i = FIRST_WITH_PRIORITIES; i < releases.gl_pathc; i++) {
+		size_t len = slurp(released(i, "svipd.conf.history"), text, sizeof(text));
+
+		memset(&list, 0, sizeof(list));
+		assert_int_not_equal(move_json_read(&list, text, len, false), -1);
+		assert_true(move_list_has_holder(&list, "mymaster"));
+		assert_false(move_list_has_holder(&list, "other"));
+	}
+}
+
 int
 main(void)
 {
@@ -318,6 +335,7 @@ main(void)
 		cmocka_unit_test(a_block_is_read),
 		cmocka_unit_test(a_note_of_the_operators_priority_is_ignored),
 		cmocka_unit_test(the_history_keeps_every_field_when_it_is_written_again),
+		cmocka_unit_test(the_history_proves_that_the_vip_has_had_a_holder),
 	};
 
 	log_init(false, SET_LOG_INFO);
