@@ -9,7 +9,7 @@ from pathlib import Path
 
 from cluster import REPO, program
 
-VERSION = "1.5.1"
+VERSION = "1.6.0"
 
 
 def default_folder():
