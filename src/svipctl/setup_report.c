@@ -89,8 +89,9 @@ format_file_option(const struct setup_files *files)
 }
 
 /*
- * The step names each file, because the directory may also have this host's certificate. It stops
- * at a host with another key, which may be a node of a running cluster.
+ * The step copies only the files that svipd.conf names, because the directory may also have this
+ * host's certificate. It skips a host with another key, which may be a node of a running cluster.
+ * README.md has the same text, and a test compares them.
  */
 static void
 print_copy_step(const struct generate_found *f, const struct setup_files *files)
@@ -102,7 +103,8 @@ print_copy_step(const struct generate_found *f, const struct setup_files *files)
 		return;
 	}
 	printf(
-	    "# on this host: check the files, and copy them to each node that has no other key\n");
+	    "# on this host: check the files, and copy them to each node that has no other key;\n"
+	    "# if root can't log in there, see \"Copy the files with sudo\" in README.md\n");
 	printf("svipd -t%s && (for host in", format_file_option(files));
 	for (int i = 0; i < f->n_nodes; i++) {
 		if (!generate_is_local(&f->node[i]))
@@ -112,12 +114,12 @@ print_copy_step(const struct generate_found *f, const struct setup_files *files)
 	key = text_shell(text_of("%s/key", files->directory));
 	printf("; do\n  ssh $host %s <%s &&\n",
 	    text_shell(text_of("test ! -e %s || cmp - %s", key, key)), key);
-	printf("  tar -C %s --no-recursion -ch .", directory);
-	for (int i = files->n - 1; i >= 0; i--)
-		printf(" %s", files->file[i].name);
-	printf(" |\n  ssh $host %s ||\n",
+	printf("  tar -C %s --no-recursion -ch . svipd.conf key \\\n"
+	       "    $(grep -o '[^/]*\\.password' %s | sort -u) |\n",
+	    directory, text_shell(text_of("%s/svipd.conf", files->directory)));
+	printf("  ssh $host %s ||\n",
 	    text_shell(text_of("mkdir -p %s && tar -C %s -xp", directory, directory)));
-	printf("  { echo \"not copied to $host\"; exit 1; }\ndone)\n");
+	printf("  { echo \"not copied to $host\"; trap 'exit 1' EXIT; }\ndone)\n");
 }
 
 static void
@@ -134,10 +136,12 @@ print_steps(const struct generate_found *f, const struct setup_files *files)
 		    SERVICE_DIRECTORY, format_file_option(files));
 	if (f->n_nodes == 1)
 		return;
-	printf("\n# on any node: wait until a failover would work, and show the hosts\n"
-	       "svipctl wait-ready\nsvipctl members\n"
-	       "\n# on any node: move the master and the VIP to another host\n"
-	       "svipctl wait-ready && svipctl handover %s\n",
+	printf(
+	    "\n# on any node: wait until a failover would work, and show the hosts\n"
+	    "svipctl wait-ready\nsvipctl members\n"
+	    "\n# on any node: move the master and the VIP to another host. Before this, all applications\n"
+	    "# must use the VIP or Sentinel, because the old master's own address will refuse writes.\n"
+	    "svipctl wait-ready && svipctl handover %s\n",
 	    generate_field(f->masters.master[0], "name"));
 }
 

@@ -1,13 +1,16 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Runs `svipctl setup` on a host of a cluster, from a script or at a terminal."""
 
+import fcntl
 import os
 import pty
 import re
 import select
 import shlex
+import shutil
 import subprocess
 import termios
+from collections.abc import Callable
 from pathlib import Path
 
 from cluster import SENTINEL_PORT, Cluster, program
@@ -54,7 +57,8 @@ class Setup:
         return self.run_script(self.format_command(*args))
 
     def type_answers(self, answers: list[str], *args: object) -> subprocess.CompletedProcess:
-        """Types an answer at each prompt. None may be shown, and the echo must return."""
+        """Types an answer at each prompt. None may be shown, no part of one may be left for the
+        shell, and the echo must return."""
         keyboard, terminal = pty.openpty()
         shown = b""
 
@@ -72,6 +76,7 @@ class Setup:
                     os.write(keyboard, answer.encode())
                 out, errors = process.communicate(timeout=60)
                 assert count_prompts() == len(answers), shown
+                assert not any(fcntl.ioctl(terminal, termios.FIONREAD, bytes(4))), "input is left"
                 assert termios.tcgetattr(terminal)[3] & termios.ECHO
             finally:
                 process.kill()
@@ -81,8 +86,39 @@ class Setup:
             assert secret not in shown.decode() + out + errors
         return subprocess.CompletedProcess(argv, process.returncode, out, errors)
 
+    def locate_copy(self, address: str) -> Path:
+        """Returns where paste_copy_step() keeps that host's directory."""
+        return self.c.dir / address / self.dir.name
+
+    def paste_copy_step(self, done: subprocess.CompletedProcess) -> subprocess.CompletedProcess:
+        """Runs the step that setup has printed. Here, ssh runs its command with the other host's
+        directory mounted, and reaches only the cluster's nodes."""
+        step = re.search(r"^svipd -t.*?^done\)", done.stdout, re.S | re.M)[0]
+        return self.run_script(f"""
+            svipd() {{ {program("svipd")} "$@" >/dev/null; }}
+            ssh() {{
+                case $1 in {"|".join(map(self.c.address, self.c.nodes))}) ;; *) return 255 ;; esac
+                mkdir -p {self.c.dir}/$1
+                unshare -m sh -c 'mount --bind "$0" "$1" && eval "$2"' \\
+                    {self.c.dir}/$1 {shlex.quote(str(self.dir.parent))} "$2"
+            }}\n{step}""")
+
+    def paste_advice(self, done: subprocess.CompletedProcess) -> None:
+        """Runs the commands among setup's warnings. Each must succeed."""
+        commands = re.sub("^svipctl: .*", "", done.stderr, flags=re.M)
+        assert commands.strip(), done
+        pasted = self.run_script(f"set -e\n{commands}")
+        assert pasted.returncode == 0, pasted
+
+    def check_as_service(self) -> subprocess.CompletedProcess:
+        """Runs `svipd -t` as the user svipd, who gets a copy of the program within reach."""
+        svipd = shutil.copy(program("svipd"), self.c.dir)
+        return self.run_script(shlex.join(map(str, [
+            "setpriv", "--reuid", UID, "--regid", UID, "--clear-groups", svipd, "-t", "-f",
+            self.dir / "svipd.conf"])))
+
     def read_files(self) -> dict[str, str]:
-        return {path.name: path.read_text() for path in self.dir.iterdir()}
+        return {path.name: path.read_text() for path in self.dir.iterdir() if path.is_file()}
 
     def assert_accepted(self, done: subprocess.CompletedProcess) -> dict[str, str]:
         """`svipd -t` must accept the files, which are returned. The next run starts afresh."""
@@ -107,6 +143,21 @@ def wait_for_run_ids(c: Cluster) -> None:
     with c.redis("h1", SENTINEL_PORT) as sentinel:
         eventually(lambda: all(pairs(m)["runid"] for m in sentinel.call("SENTINEL", "MASTERS")),
                    "Sentinel knows the masters' run ids", patience=30)
+
+
+def start_servers(make_cluster: Callable[..., Cluster], has_user: bool = True,
+                  **options: object) -> tuple[Cluster, Setup]:
+    c = make_cluster(start=False, probe=False, down_after=30000, **options)
+    c.start(svipd=False)
+    wait_for_run_ids(c)
+    return c, Setup(c, has_user=has_user)
+
+
+def set_user(c: Cluster, port: int, *rules: str) -> None:
+    """Sentinel's connections to Redis stay logged in."""
+    for name in c.nodes:
+        with c.redis(name, port) as server:
+            server.call("ACL", "SETUSER", *rules)
 
 
 def list_settings(conf: str) -> list[str]:

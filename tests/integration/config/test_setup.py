@@ -12,26 +12,13 @@ import subprocess
 import netns
 import pytest
 from cluster import REPO, SENTINEL_PORT, Instance, program
-from setups import UID, VIP, Setup, list_settings, wait_for_run_ids
+from readme_steps import read_steps
+from setups import UID, VIP, Setup, list_settings, set_user, start_servers
 
 pytestmark = pytest.mark.root
 THREE = [Instance(name, 6379 + i, (f"10.77.0.{50 + i}",))
          for i, name in enumerate(["cache", "jobs", "users"])]
 THREE_VIPS = [word for i in THREE for word in ("--vip", f"{i.name}={i.vips[0]}")]
-
-
-def start_servers(make_cluster, has_user=True, **options):
-    c = make_cluster(start=False, probe=False, down_after=30000, **options)
-    c.start(svipd=False)
-    wait_for_run_ids(c)
-    return c, Setup(c, has_user=has_user)
-
-
-def set_user(c, port, *rules):
-    """Sentinel's connections to Redis stay logged in."""
-    for name in c.nodes:
-        with c.redis(name, port) as server:
-            server.call("ACL", "SETUSER", *rules)
 
 
 def describe_access(path):
@@ -133,21 +120,52 @@ def test_a_master_that_sentinel_has_not_explored_yet_is_refused(make_cluster):
     setup.assert_accepted(setup.run("--vip", f"mymaster={VIP}"))
 
 
+@pytest.mark.quick
+def test_the_readme_shows_the_copy_step_that_setup_prints(make_cluster):
+    _, setup = start_servers(make_cluster)
+    setup.dir = setup.c.dir / "svipd"
+    printed = setup.run().stdout.replace(f" -f {setup.dir}/svipd.conf", "")
+    assert read_steps()[2].strip() in printed.replace(str(setup.dir), "/etc/svipd")
+
+
+@pytest.mark.quick
+def test_the_copy_step_brings_every_password(make_cluster):
+    c, setup = start_servers(make_cluster, instances=THREE)
+    for port, password in (6379, "pw-1"), (6380, "pw-2"), (6381, "pw-2"), (SENTINEL_PORT, "pw-3"):
+        set_user(c, port, "default", f">{password}")
+    done = setup.type_answers(["pw-3\n", "pw-1\n", "pw-2\n"], *THREE_VIPS)
+    assert setup.paste_copy_step(done).returncode == 0
+    copy = setup.locate_copy("10.77.0.12")
+    assert {path.name: path.read_text() for path in copy.iterdir()} == setup.read_files()
+    assert {path.name: describe_access(path) for path in copy.glob("*.password")} == {
+        f"{name}.password": (0o600, UID) for name in ("sentinel", "redis", "redis-jobs")}
+
+
+@pytest.mark.quick
+def test_the_copy_step_brings_no_other_file(make_cluster):
+    _, setup = start_servers(make_cluster)
+    done, copy = setup.run(), setup.locate_copy("10.77.0.12")
+    for name in "host.crt", "other.password", "svipd.conf.history":
+        (setup.dir / name).write_text("of the first host")
+    copy.mkdir(parents=True)
+    (copy / "host.crt").write_text("its own")
+    assert setup.paste_copy_step(done).returncode == 0
+    assert {path.name for path in copy.iterdir()} == {"svipd.conf", "key", "host.crt"}
+    assert (copy / "host.crt").read_text() == "its own"
+
+
 @pytest.mark.ci
 def test_the_printed_copy_can_be_repeated_but_spares_a_host_with_another_key(make_cluster):
     c, setup = start_servers(make_cluster)
-    step = re.search(r"\(for host.*?^done\)", setup.run().stdout, re.S | re.M)[0]
-    ssh = f"""ssh() {{
-        mkdir -p {c.dir}/$1
-        unshare -m sh -c "mount --bind {c.dir}/$1 '{setup.dir.parent}' && ($2)"
-    }}\n"""
-    assert [setup.run_script(ssh + step).returncode for _ in range(2)] == [0, 0]
-    key = c.dir / "10.77.0.13/svipd/key"
+    printed = setup.run()
+    assert [setup.paste_copy_step(printed).returncode for _ in range(2)] == [0, 0]
+    key, last = (setup.locate_copy(f"10.77.0.{n}") / "key" for n in (12, 13))
     assert key.read_text() == setup.read_files()["key"] and describe_access(key) == (0o600, UID)
     key.write_text(c.key)
-    done = setup.run_script(ssh + step)
-    assert done.returncode == 1 and "not copied to 10.77.0.13" in done.stdout
-    assert key.read_text() == c.key
+    last.unlink()
+    done = setup.paste_copy_step(printed)
+    assert done.returncode == 1 and re.findall("not copied to (.*)", done.stdout) == ["10.77.0.12"]
+    assert (key.read_text(), last.read_text()) == (c.key, setup.read_files()["key"])
 
 
 @pytest.mark.ci
@@ -214,6 +232,22 @@ def test_each_password_is_asked_for_once_and_tried(make_cluster):
     copied = setup.assert_accepted(done)
     assert (copied["sentinel.password"], copied["redis.password"]) == (sentinel, redis)
     assert copied["key"] != typed["key"] and not done.stderr
+
+
+@pytest.mark.quick
+def test_a_typed_password_must_be_that_of_the_master_in_the_prompt(make_cluster):
+    c, setup = start_servers(make_cluster, hosts=1, instances=THREE[:2])
+    set_user(c, 6379, "default", ">of-cache")
+    set_user(c, 6380, "default", ">of-jobs")
+    setup.assert_refused(setup.type_answers(["of-jobs\n"], *THREE_VIPS[:4]),
+                         "10.77.0.11:6379: Redis rejects this password")
+
+
+@pytest.mark.quick
+def test_the_rest_of_an_overlong_password_does_not_reach_the_shell(make_cluster):
+    c, setup = start_servers(make_cluster, hosts=1)
+    set_user(c, 6379, "default", ">r3dis")
+    setup.assert_refused(setup.type_answers(["x" * 2000 + "\n"]), "is too long")
 
 
 @pytest.mark.ci

@@ -110,6 +110,8 @@ def readme_step(number, directory):
 @pytest.mark.parametrize("refusing", ["10.0.0.12", "10.0.0.13"])
 def test_the_readme_names_a_host_that_has_not_got_the_files(tmp_path, refusing):
     stand_ins = f"svipd() {{ :; }}; ssh() {{ cat >/dev/null; [ $1 != {refusing} ]; }}\n"
+    for name in "key", "svipd.conf":
+        (tmp_path / name).touch()
     done = run_in_bash(stand_ins + readme_step(3, tmp_path))
     assert (done.returncode, done.stdout) == (1, f"not copied to {refusing}\n")
 
@@ -169,6 +171,8 @@ def steps_after_a_failure(directory, block):
     block = re.sub(r"(?<= )>>?(\$\(.*?\)|[/$\w][^\s;)]*)", ">/dev/null", block)
     block = re.sub(r"(?<!\S)\./bootstrap", "bootstrap", block)
     block = re.sub(r"(while|until) .*; do sleep 1; done", ":", block)  # A failed condition is no error.
+    block = re.sub(r"(for host in \S+) [^;]*", r"\1", block)  # One host's failure does not concern the next.
+    block = re.sub(r"\$\((sudo )?grep .*?\)|</etc/svipd/key", "", block)  # A cluster need not have a password.
     for variant in {re.sub(r"\bif .*?; then", f"if {answer}; then", block) for answer in ("true", "false")}:
         commands = paste(directory, variant)
         for n, command in enumerate(commands):
