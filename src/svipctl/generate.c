@@ -31,7 +31,7 @@ config_generate(const struct given *g)
 	generate_find_masters(&f, &given);
 	generate_find_hosts(&f, &given);
 	check_passwords(&f, &given);
-	generate_warn_of_missing_servers(&f);
+	(void)generate_warn_of_missing_servers(&f);
 	generate_warn_if_exposed(given.password_file);
 	generate_warn_if_exposed(given.redis_password_file);
 	generate_warn_if_exposed(given.key_file);

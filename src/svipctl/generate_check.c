@@ -94,28 +94,50 @@ generate_check_tls_files(struct given *g)
 	g->key_file = generate_make_absolute(g->key_file);
 }
 
+/* Returns the user that svipd takes by default, or NULL. */
+static const struct passwd *
+find_service_user(void)
+{
+	return getpwnam("svipd") ?: getpwnam("nobody");
+}
+
+const char *
+generate_explain_exposure(const struct stat *st)
+{
+	const struct passwd *user = find_service_user();
+
+	if (user == NULL)
+		return NULL;
+	if (st->st_uid != 0 && st->st_uid != user->pw_uid)
+		return "svipd will reject this file, because it belongs to another user";
+	if ((st->st_mode & (S_IRWXO | S_IWGRP | S_IXGRP)) != 0 ||
+	    ((st->st_mode & S_IRGRP) != 0 && st->st_gid != 0 && st->st_gid != user->pw_gid))
+		return "svipd will reject this file while others have access to it";
+	return NULL;
+}
+
+bool
+generate_is_exclusive(const char *file, const struct stat *st)
+{
+	const struct passwd *user = find_service_user();
+	char real[PATH_MAX];
+
+	return user != NULL &&
+	       own_file_is_exclusive(realpath(file, real), st, user->pw_uid, user->pw_gid);
+}
+
 void
 generate_warn_if_exposed(const char *file)
 {
-	const struct passwd *user = getpwnam("svipd") ?: getpwnam("nobody");
-	char real[PATH_MAX];
-	const char *next;
 	struct stat st;
+	const char *why =
+	    file != NULL && stat(file, &st) == 0 ? generate_explain_exposure(&st) : NULL;
 
-	if (file == NULL || user == NULL || stat(file, &st) == -1)
-		return;
-	next = own_file_is_exclusive(realpath(file, real), &st, user->pw_uid, user->pw_gid)
-	           ? text_of("chmod 0600 %s", text_shell(file))
-	           : own_file_advise_copy(file, "svipd");
-	if (st.st_uid != 0 && st.st_uid != user->pw_uid)
-		generate_complain(file,
-		    text_of("svipd will reject this file, because it belongs to another user: %s",
-		        next));
-	else if ((st.st_mode & (S_IRWXO | S_IWGRP | S_IXGRP)) != 0 ||
-	         ((st.st_mode & S_IRGRP) != 0 && st.st_gid != 0 && st.st_gid != user->pw_gid))
-		generate_complain(
-		    file, text_of("svipd will reject this file while others have access to it: %s",
-		              next));
+	if (why != NULL)
+		generate_complain(file, text_of("%s: %s", why,
+		                            generate_is_exclusive(file, &st)
+		                                ? text_of("chmod 0600 %s", text_shell(file))
+		                                : own_file_advise_copy(file, "svipd")));
 }
 
 /* ---- options ---- */

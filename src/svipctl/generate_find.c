@@ -72,7 +72,7 @@ resolve(const struct generate_found *f, const char *name)
 	if (rc != 0)
 		generate_fail(name,
 		    text_of(
-		        "this name does not resolve here (%s): put it into /etc/hosts on every node",
+		        "this name does not resolve here (%s): put it into /etc/hosts on every node; if that host is gone for good, " GENERATE_FORGET,
 		        gai_strerror(rc)));
 	return a;
 }
@@ -299,14 +299,13 @@ static bool
 is_learning(const redisReply *master)
 {
 	const char *age = generate_field(master, "role-reported-time");
-	long long others = atoi(generate_field(master, "num-other-sentinels"));
 
 	if (generate_field(master, "runid")[0] == '\0' &&
 	    strcmp(generate_field(master, "num-slaves"), "0") == 0)
 		return true;
 	/* The usual quorum is the smallest majority. */
 	return age[0] != '\0' && atoll(age) < HELLO_MS &&
-	       others + 1 < 2LL * atoi(generate_field(master, "quorum")) - 1;
+	       generate_count_sentinels(master) < 2LL * atoi(generate_field(master, "quorum")) - 1;
 }
 
 static void
@@ -344,6 +343,8 @@ look_at_master(struct generate_found *f, const struct given *g, const redisReply
 	add_other_sentinels(f, master, r);
 	if (is_learning(master))
 		f->learning = name;
+	if (generate_count_sentinels(master) < atoi(generate_field(master, "quorum")))
+		f->below_quorum = master;
 	freeReplyObject(r);
 }
 
@@ -413,21 +414,6 @@ check_hosts(const struct generate_found *f, size_t i)
 		    text_of(
 		        "Sentinel knows no Redis of this master on %s, so that node would never be ready: run a replica there, or split this file into one for each set of hosts, with its own cluster name and nodes",
 		        text_addr(&f->node[__builtin_ctz(~hosts)])));
-}
-
-/* Sentinels that refuse each other stay unknown to each other, or count as down. */
-void
-generate_warn_of_missing_servers(const struct generate_found *f)
-{
-	if (f->learning != NULL)
-		generate_complain(f->learning,
-		    "Sentinel may not know this master's replicas and other Sentinels yet, as after SENTINEL RESET, so this file may lack hosts: make sure that the master is up, wait 30 s, and generate the file again");
-	else if (f->n_sentinels == 1 && f->n_nodes > 1)
-		generate_complain(text_host(&f->asked),
-		    text_of(
-		        "only this Sentinel was found, although there are replicas, so no failover is possible if its host fails: run at least three that can reach each other; without a password, that needs `protected-mode no` in each sentinel.conf; then %s",
-		        f->is_setup ? "move the new files away, and run setup again"
-		                    : "generate the file again"));
 }
 
 /* Finds this host among the nodes, with its interface and netmask. */

@@ -5,6 +5,7 @@
  *   generate          the command
  *   generate_print    prints the file
  *   generate_find     asks a Sentinel what there is
+ *   generate_missing  warns of hosts that may be missing
  *   generate_sentinel logs in to that Sentinel
  *   generate_masters  which masters svipd can follow
  *   generate_address  the address by which the other Sentinels know the queried one
@@ -21,6 +22,7 @@
 #include <hiredis/hiredis.h>
 #include <net/if.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <sys/types.h>
 
 #include <svip/settings.h>
@@ -30,6 +32,9 @@
 
 /* Part of all advice to reset. OPERATE.md has the same time under "Reset the Sentinels". */
 #define GENERATE_RESET_WAIT "wait 30 s after each"
+
+/* The advice for a server that Sentinel only remembers. */
+#define GENERATE_FORGET "follow \"Reset the Sentinels\" in OPERATE.md (SENTINEL RESET)"
 
 /* The advice for a certificate that no server-name can match. */
 #define GENERATE_NEEDS_NAME                                                                        \
@@ -137,6 +142,10 @@ char *generate_make_absolute(const char *file);
 void generate_check_nodes(const struct svip_addr *node, int n);
 void generate_check_sentinels(const struct svip_host *sentinel, int n, int n_nodes);
 void generate_check_interface(const char *name);
+/* Returns why svipd would reject a secret's file with this owner and mode, or NULL. */
+const char *generate_explain_exposure(const struct stat *);
+/* Returns true if only svipd can be using this file, so that its owner and mode may change. */
+bool generate_is_exclusive(const char *file, const struct stat *);
 /*
  * Warns of a secret's file whose owner or mode svipd would reject. That is no reason to fail,
  * because the cure does not change the configuration. `file` may be NULL.
@@ -291,6 +300,8 @@ struct generate_found {
 	bool by_name;           /* Sentinel knows a Redis by a host name */
 	const char *incomplete; /* a master with replicas that were not found, or NULL */
 	const char *learning;   /* a master whose servers Sentinel may not know yet, or NULL */
+	/* A master for which Sentinel knows fewer Sentinels than the quorum, or NULL. */
+	const redisReply *below_quorum;
 	struct generate_logins logins;
 	struct generate_includes includes;
 	struct svip_addr node[SVIP_NODES_MAX];
@@ -316,7 +327,17 @@ bool generate_runs_at(
     const struct generate_found *, const redisReply *server, const struct svip_addr *);
 /* Returns true if a Sentinel, up or down, has this address. */
 bool generate_has_sentinel_at(const struct generate_found *, const struct svip_addr *);
-void generate_warn_of_missing_servers(const struct generate_found *);
+
+/* ---- generate_missing.c ---- */
+
+/* Returns how many Sentinels the queried one knows for a master, including itself. */
+long long generate_count_sentinels(const redisReply *master);
+/* Returns true if it has warned. */
+bool generate_warn_of_missing_servers(const struct generate_found *);
+/* Returns true if Sentinel reaches no Redis on one of the nodes. */
+bool generate_has_node_down(const struct generate_found *);
+/* Returns the words for repeating this command with a new result. */
+const char *generate_advise_redo(const struct generate_found *);
 
 /* ---- generate_sentinel.c ---- */
 

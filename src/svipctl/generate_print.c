@@ -68,8 +68,9 @@ print_lists(const struct generate_target *to, struct generate_found *f)
 	for (int i = 0; i < f->n_nodes; i++) {
 		if (!f->node_up[i])
 			print_remark(to,
-			    "%s: Sentinel can't reach its Redis now. Is it still one of these hosts?",
-			    text_addr(&f->node[i]));
+			    "%s: Sentinel can't reach its Redis now. If that host will return, give it the files then. If it is gone for good, " GENERATE_FORGET
+			    ", and then %s.",
+			    text_addr(&f->node[i]), generate_advise_redo(f));
 		if ((f->unsure >> i & 1) != 0)
 			print_remark(to,
 			    "%s has replica-priority 0 and is not in sync, so max-data-loss may have set that. Remove it if it is only a backup or read replica.",

@@ -51,11 +51,28 @@ generate_parse_sentinel(const char *text)
 	return host;
 }
 
+/* Returns the reply to SENTINEL MASTERS, or NULL. Exits if the server is not a Sentinel. */
+static redisReply *
+list_masters(struct generate_found *f)
+{
+	redisReply *r = generate_command(&f->sentinel, "SENTINEL MASTERS");
+
+	if (generate_is_error(r, "ERR unknown command"))
+		generate_fail(text_host(&f->asked),
+		    text_of(
+		        "this server is not a Sentinel, because it does not know the command SENTINEL: give --sentinel the port of Sentinel, usually %d, and not that of Redis",
+		        SENTINEL_PORT));
+	return r;
+}
+
 static void
 log_in(struct generate_found *f, const struct given *g)
 {
 	redisReply *r = generate_auth(&f->sentinel, g->user, password);
 
+	/* The port may be what is wrong, and not the password. */
+	if (generate_is_error(r, ""))
+		freeReplyObject(list_masters(f));
 	if (f->is_setup && generate_is_error(r, "WRONGPASS"))
 		generate_refuse_password(
 		    "Sentinel", &f->asked, g->password_file, g->user, "--sentinel-user");
@@ -89,7 +106,7 @@ connect_to_sentinel(struct generate_found *f, const struct given *g)
 static redisReply *
 ask_masters(struct generate_found *f, const struct given *g)
 {
-	redisReply *r = generate_command(&f->sentinel, "SENTINEL MASTERS");
+	redisReply *r = list_masters(f);
 	bool needs_password =
 	    generate_is_error(r, "NOAUTH") || (r != NULL && f->is_setup && g->user != NULL);
 
@@ -103,7 +120,7 @@ ask_masters(struct generate_found *f, const struct given *g)
 		        ? "Sentinel requires a password: type it at a terminal, or add --sentinel-password-file FILE"
 		        : "requires a password (NOAUTH): put it into a file, and add --sentinel-password-file " GENERATE_SENTINEL_FILE);
 	log_in(f, g);
-	return generate_command(&f->sentinel, "SENTINEL MASTERS");
+	return list_masters(f);
 }
 
 void

@@ -48,6 +48,19 @@ check_options(struct given *g)
 	generate_check_tls_files(g);
 }
 
+static void
+refuse_existing_files(const struct given *g)
+{
+	const char *path = setup_files_find_existing(&files);
+
+	if (path == NULL)
+		return;
+	generate_complain(path,
+	    "already exists, and setup never replaces a file: to change a running cluster, use svipctl config apply FILE; to begin anew, paste these steps as root, and finish each on all nodes before the next");
+	setup_repair_print_stop_and_undo(&files, g);
+	exit(FAILED);
+}
+
 /* svipd.conf comes last, because the service starts at a boot as soon as that file exists. */
 static void
 add_key_and_configuration(
@@ -96,7 +109,9 @@ setup_host(const struct given *options)
 	f.asked = generate_parse_sentinel(g.sentinel);
 	check_options(&g);
 	setup_vips_parse(&vips, &g);
-	setup_files_begin(&files, g.dir ?: SERVICE_DIRECTORY);
+	setup_files_choose_directory(&files, g.dir ?: SERVICE_DIRECTORY);
+	refuse_existing_files(&g);
+	setup_files_check_writable(&files);
 	atexit(wipe_files);
 
 	signal(SIGPIPE, SIG_IGN); /* a server may hang up before a command is sent */
@@ -117,7 +132,8 @@ setup_host(const struct given *options)
 	add_key_and_configuration(&f, &g, &vips);
 	write_files(&g);
 
-	generate_warn_of_missing_servers(&f);
+	if (generate_warn_of_missing_servers(&f) || generate_has_node_down(&f))
+		setup_repair_print_undo(&files, options);
 	setup_report_print(&f, &g, &vips, &files);
 	if (fflush(stdout) != 0 || ferror(stdout) != 0)
 		generate_complain(files.directory,

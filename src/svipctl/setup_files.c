@@ -24,18 +24,19 @@ exists(const char *path)
 	return lstat(path, &(struct stat){ 0 }) == 0;
 }
 
-static void
-refuse_existing_file(const char *path)
+const char *
+setup_files_find_existing(const struct setup_files *all)
 {
-	if (exists(path))
-		generate_fail(path,
-		    "already exists, and setup never replaces a file: to change a running cluster, use svipctl config apply FILE; to begin anew, first move svipd.conf, the key and the password files away");
+	const char *conf = text_of("%s/svipd.conf", all->directory);
+	const char *key = text_of("%s/key", all->directory);
+
+	return exists(conf) ? conf : exists(key) ? key : NULL;
 }
 
-/* Finds a lack of permission before the user has typed any password. */
-static void
-check_writable(const char *directory)
+void
+setup_files_check_writable(const struct setup_files *all)
 {
+	const char *directory = all->directory;
 	char path[SET_PATH_MAX];
 
 	snprintf(path, sizeof(path), "%s", directory);
@@ -51,7 +52,7 @@ check_writable(const char *directory)
 }
 
 void
-setup_files_begin(struct setup_files *all, const char *directory)
+setup_files_choose_directory(struct setup_files *all, const char *directory)
 {
 	char *full;
 	size_t len;
@@ -64,9 +65,6 @@ setup_files_begin(struct setup_files *all, const char *directory)
 		len--;
 	snprintf(all->directory, sizeof(all->directory), "%.*s", (int)len, full);
 	free(full);
-	refuse_existing_file(text_of("%s/svipd.conf", all->directory));
-	refuse_existing_file(text_of("%s/key", all->directory));
-	check_writable(all->directory);
 }
 
 struct setup_file *
@@ -95,12 +93,13 @@ allocate_content(struct setup_file *file, size_t size)
 	file->size = size;
 }
 
-static bool
-is_same_regular_file(const char *a, const char *b)
+bool
+setup_files_is_at(const struct setup_files *all, const char *name, const char *path)
 {
 	struct stat one, other;
 
-	return stat(a, &one) == 0 && stat(b, &other) == 0 && S_ISREG(one.st_mode) &&
+	return path != NULL && stat(path, &one) == 0 && S_ISREG(one.st_mode) &&
+	       stat(text_of("%s/%s", all->directory, name), &other) == 0 &&
 	       one.st_dev == other.st_dev && one.st_ino == other.st_ino;
 }
 
@@ -111,7 +110,7 @@ setup_files_add_password(
 	struct setup_file *file = setup_files_add(all, name);
 	size_t len = strlen(password);
 
-	file->is_kept = source != NULL && is_same_regular_file(source, file->path);
+	file->is_kept = setup_files_is_at(all, file->name, source);
 	if (!file->is_kept && exists(file->path))
 		generate_fail(file->path,
 		    text_of(

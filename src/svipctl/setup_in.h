@@ -8,6 +8,7 @@
  *   setup_vips    which master gets which address
  *   setup_login   asks for the passwords of Redis, and tries them
  *   setup_owner   gives the files to svipd's user
+ *   setup_repair  prints the commands that repair the files, or move them away
  *   setup_files   collects the files in memory, and then writes all or none
  */
 #ifndef SVIPCTL_SETUP_IN_H
@@ -21,6 +22,9 @@
 #ifndef SERVICE_DIRECTORY
 #define SERVICE_DIRECTORY DEFAULT_DIRECTORY
 #endif
+
+/* The user as which the service runs. */
+#define SETUP_USER "svipd"
 
 /* ---- setup_files.c ---- */
 
@@ -43,8 +47,13 @@ struct setup_files {
 	struct setup_file file[SETUP_FILES_MAX];
 };
 
-/* Chooses the directory. It must be writable, and have neither a configuration nor a key. */
-void setup_files_begin(struct setup_files *, const char *directory);
+void setup_files_choose_directory(struct setup_files *, const char *directory);
+/* Returns the path of a configuration or a key that is in the directory (text_of()), or NULL. */
+const char *setup_files_find_existing(const struct setup_files *);
+/* Finds a lack of permission before the user has typed any password. */
+void setup_files_check_writable(const struct setup_files *);
+/* Returns true if `path`, which may be NULL, leads to the regular file `name` in the directory. */
+bool setup_files_is_at(const struct setup_files *, const char *name, const char *path);
 /* Adds an empty file with mode 0600. */
 struct setup_file *setup_files_add(struct setup_files *, const char *name);
 /* Adds a password's file, and returns its path. `source` is the user's file, or NULL. */
@@ -57,11 +66,23 @@ void setup_files_write(struct setup_files *);
 /* Wipes and frees the contents. */
 void setup_files_wipe(struct setup_files *);
 
+/* ---- setup_repair.c: each function prints to stderr, after the caller's warning or error ---- */
+
+/* For a file that only svipd uses. */
+void setup_repair_print_chmod(const char *path);
+/* For files that another service may use. `kind` is "ca", "cert" or "key". */
+void setup_repair_print_tls_copy(const struct setup_files *, const char *path, const char *kind);
+void setup_repair_print_password_copy(const struct setup_files *, const struct setup_file *);
+/* For the files that have just been written. The options must be as the user has given them. */
+void setup_repair_print_undo(const struct setup_files *, const struct given *);
+/* For older files, with which svipd may be running on any node. */
+void setup_repair_print_stop_and_undo(const struct setup_files *, const struct given *);
+
 /* ---- setup_owner.c ---- */
 
 /*
- * Gives the files, and a new directory, to the user svipd. It only warns if it can't, or if that
- * user lacks access to an existing directory or a TLS file.
+ * Gives the files, and a new directory, to the user svipd. It only warns if it can't, or if svipd
+ * can't use an existing directory, a kept password or a TLS file.
  */
 void setup_owner_change(const struct setup_files *, const struct given *);
 

@@ -7,15 +7,14 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <pwd.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "util/own_file.h"
 #include "util/text.h"
-
-#define USER "svipd"
 
 /* `access` has the bits for others, such as S_IROTH. */
 static bool
@@ -79,8 +78,8 @@ static void
 advise_chown(const struct setup_files *all, const char *why)
 {
 	fprintf(stderr,
-	    "svipctl: the files do not belong to the user " USER
-	    ", as the service needs, %s run this as root: chown -h " USER ":",
+	    "svipctl: the files do not belong to the user " SETUP_USER
+	    ", as the service needs, %s run this as root: chown -h " SETUP_USER ":",
 	    why);
 	if (all->is_new_directory)
 		fprintf(stderr, " %s", text_shell(all->directory));
@@ -98,48 +97,106 @@ warn_of_foreign_directory(const struct passwd *user, const char *directory)
 
 	if (stat(directory, &st) == -1 || has_access(user, &st, S_IWOTH | S_IXOTH))
 		return;
-	generate_complain(directory,
-	    text_of("the user " USER " may not %s; if only svipd uses it, run: chown " USER ": %s",
-	        has_access(user, &st, S_IXOTH)
-	            ? "write to this directory, as svipctl config apply needs"
-	            : "enter this directory",
-	        text_shell(directory)));
+	generate_complain(
+	    directory, text_of("the user " SETUP_USER
+	                       " may not %s; if only svipd uses it, run: chown " SETUP_USER ": %s",
+	                   has_access(user, &st, S_IXOTH)
+	                       ? "write to this directory, as svipctl config apply needs"
+	                       : "enter this directory",
+	                   text_shell(directory)));
 }
 
-/* An ACL may permit more than the mode shows, so the last word is left to `svipd -t`. */
-static void
-warn_if_unreadable(const struct passwd *user, const char *path)
+/* Looks at the directories above `path`, except for those that also lead to the new files. */
+static bool
+has_closed_directory(const struct passwd *user, const struct setup_files *all, const char *path)
 {
-	struct stat st;
+	for (const char *end = path; (end = strchr(end + 1, '/')) != NULL;) {
+		int len = (int)(end - path);
+		struct stat st;
 
-	if (path != NULL && stat(path, &st) == 0 && !has_access(user, &st, S_IROTH))
-		generate_complain(
-		    path, text_of("its mode does not let the user " USER " read this file: %s",
-		              own_file_advise_copy(path, USER)));
+		if (strncmp(path, text_of("%s/", all->directory), (size_t)len + 1) != 0 &&
+		    stat(text_of("%.*s", len, path), &st) == 0 && !has_access(user, &st, S_IXOTH))
+			return true;
+	}
+	return false;
+}
+
+enum repair { REPAIR_NONE, REPAIR_CHMOD, REPAIR_COPY };
+
+/*
+ * Warns if svipd can't use a file, and returns the repair. `user` is NULL if advise_chown() has
+ * been called. An ACL may permit more than the mode shows, so the last word is left to `svipd -t`.
+ */
+static enum repair
+warn_if_unusable(
+    const struct passwd *user, const struct setup_files *all, const char *path, bool is_secret)
+{
+	char real[PATH_MAX];
+	const char *why;
+	struct stat st;
+	bool is_closed;
+
+	if (path == NULL || realpath(path, real) == NULL || stat(path, &st) == -1)
+		return REPAIR_NONE;
+	is_closed = user != NULL && (has_closed_directory(user, all, path) ||
+	                                has_closed_directory(user, all, real));
+	why = is_secret ? generate_explain_exposure(&st) : NULL;
+	if (why == NULL && is_closed)
+		why = "the mode of a directory above this file keeps the user " SETUP_USER " out";
+	if (why == NULL && user != NULL && !has_access(user, &st, S_IROTH))
+		why = "its mode does not let the user " SETUP_USER " read this file";
+	if (why == NULL)
+		return REPAIR_NONE;
+	generate_complain(
+	    path, text_of("%s; to repair that, paste this before the steps below:", why));
+	return !is_closed && generate_is_exclusive(path, &st) ? REPAIR_CHMOD : REPAIR_COPY;
+}
+
+static void
+check_tls_file(
+    const struct passwd *user, const struct setup_files *all, const char *path, const char *kind)
+{
+	enum repair repair = warn_if_unusable(user, all, path, strcmp(kind, "key") == 0);
+
+	if (repair == REPAIR_CHMOD)
+		setup_repair_print_chmod(path);
+	if (repair == REPAIR_COPY)
+		setup_repair_print_tls_copy(all, path, kind);
+}
+
+static void
+check_kept_password(
+    const struct passwd *user, const struct setup_files *all, const struct setup_file *file)
+{
+	enum repair repair = warn_if_unusable(user, all, file->path, true);
+
+	if (repair == REPAIR_CHMOD)
+		setup_repair_print_chmod(file->path);
+	if (repair == REPAIR_COPY)
+		setup_repair_print_password_copy(all, file);
 }
 
 void
 setup_owner_change(const struct setup_files *all, const struct given *g)
 {
-	const struct passwd *user = getpwnam(USER);
-	int rc = user != NULL ? give_all_to_user(user, all) : 0;
+	const struct passwd *found = getpwnam(SETUP_USER);
+	/* The checks below look up users, too, which overwrites *found. */
+	const struct passwd copy = found != NULL ? *found : (struct passwd){ 0 };
+	int rc = found != NULL ? give_all_to_user(&copy, all) : 0;
+	const struct passwd *user = found != NULL && rc == 0 ? &copy : NULL;
 
-	if (user == NULL) {
+	if (found == NULL)
 		advise_chown(all, "because there is no such user: create it, and then");
-	} else if (rc != 0) {
+	else if (rc != 0)
 		advise_chown(
 		    all, text_of("because their owner can't be changed (%s):", strerror(-rc)));
-	} else {
+	else
 		warn_of_foreign_directory(user, all->directory);
-		warn_if_unreadable(user, g->password_file);
-		warn_if_unreadable(user, g->redis_password_file);
-		warn_if_unreadable(user, g->ca_file);
-		warn_if_unreadable(user, g->cert_file);
-		warn_if_unreadable(user, g->key_file);
-	}
 	for (int i = 0; i < all->n; i++) {
 		if (all->file[i].is_kept)
-			generate_warn_if_exposed(all->file[i].path);
+			check_kept_password(user, all, &all->file[i]);
 	}
-	generate_warn_if_exposed(g->key_file);
+	check_tls_file(user, all, g->ca_file, "ca");
+	check_tls_file(user, all, g->cert_file, "cert");
+	check_tls_file(user, all, g->key_file, "key");
 }

@@ -115,6 +115,17 @@ setup_vips_assign(struct setup_vips *all, struct generate_masters *masters)
 
 /* ---- the hosts ---- */
 
+/* Sentinel never forgets a server, even one that it has only seen through the present VIP. */
+static void __attribute__((noreturn))
+refuse_known_address(const struct generate_vip *v, const char *because)
+{
+	generate_fail(text_of("--vip %s", v->text),
+	    text_of(
+	        "is a host's own address, because %s; give each master an unused address of its own. If that host is gone, or this is your present VIP, " GENERATE_FORGET
+	        ", and run the command again",
+	        because));
+}
+
 static bool
 has_redis_at(const struct generate_found *f, const struct generate_masters *left_out,
     const struct svip_addr *a)
@@ -193,10 +204,9 @@ setup_vips_check(struct setup_vips *all, const struct generate_found *f)
 		list = NULL;
 	for (struct generate_vip *v = all->vip; v < all->vip + all->n; v++) {
 		if (has_redis_at(f, &all->left_out, &v->addr))
-			refuse_address(
-			    v, "is a host's own address, because Sentinel knows a Redis there");
+			refuse_known_address(v, "Sentinel knows a Redis there");
 		if (generate_has_sentinel_at(f, &v->addr))
-			refuse_address(v, "is a host's own address, because a Sentinel has it");
+			refuse_known_address(v, "a Sentinel has it");
 		check_subnets(v, f, list);
 	}
 	if (list != NULL)

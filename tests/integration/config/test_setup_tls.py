@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Certificates as people make them: what svipd accepts, `setup` and `config generate` accept."""
 
+import os
 import shlex
+import shutil
 
 import pytest
 from certificates import SERVER, openssl, secure
 from cluster import SENTINEL_PORT, program
-from setups import Setup, list_settings, wait_for_run_ids
+from setups import UID, Setup, list_settings, wait_for_run_ids
 
 pytestmark = [pytest.mark.ci, pytest.mark.root]
 
@@ -81,3 +83,25 @@ def test_a_common_name_is_used_if_it_works_and_otherwise_the_need_is_named(make_
         r.call("CONFIG", "SET", "requirepass", "r3dis")
     setup.assert_refused(setup.type_answers([], *args), "add --server-name db")
     setup.assert_accepted(setup.type_answers(["r3dis\n"], *args, "--server-name", "db"))
+
+
+@pytest.mark.parametrize("directory", ["svipd", "it's #1 & more"])
+@pytest.mark.parametrize("mode", [0o755, 0o770], ids=["open", "closed"])
+def test_the_commands_for_the_files_of_redis_give_svipd_copies(make_cluster, directory, mode):
+    c, _ = start_servers(make_cluster)
+    setup, of_redis = Setup(c), c.dir / "redis"
+    setup.dir = setup.dir.with_name(directory)
+    of_redis.mkdir()
+    ca, cert, key = (shutil.copy(c.dir / name, of_redis)
+                     for name in ("ca.crt", "svipd.crt", "svipd.key"))
+    modes = {of_redis: mode, ca: 0o644, cert: 0o644, key: 0o600}
+    for path in modes:
+        os.chown(path, UID + 1, UID + 1)
+        os.chmod(path, modes[path])
+    done = setup.run("--cacert", ca, "--cert", cert, "--key", key)
+    assert done.returncode == 0 and setup.check_as_service().returncode == 1
+    assert done.stderr.count("svipctl: ") == (1 if mode == 0o755 else 3), done
+    setup.paste_advice(done)
+    assert (checked := setup.check_as_service()).returncode == 0, checked
+    assert all((os.stat(path).st_uid, os.stat(path).st_mode & 0o777) == (UID + 1, modes[path])
+               for path in modes)
