@@ -5,6 +5,7 @@ import os
 import pty
 import re
 import select
+import shlex
 import shutil
 import subprocess
 
@@ -20,9 +21,9 @@ def here(text):
     return text.replace("10.0.0.", "10.77.0.")
 
 
-def at_a_terminal(host, block, *prompts, passwords=PASSWORDS, status=0):
+def at_a_terminal(host, block, *prompts, passwords=PASSWORDS, status=0, login=""):
     """Pastes a block into an interactive bash, and types each password once its prompt is there. The terminal must not
-    show them. Returns what it has shown."""
+    show them. `login` is an ssh command that starts that bash. Returns what the terminal has shown."""
     ours, its = pty.openpty()
     shown = b""
 
@@ -34,8 +35,9 @@ def at_a_terminal(host, block, *prompts, passwords=PASSWORDS, status=0):
 
     def waits_for(pattern):
         return eventually(lambda: shows(pattern), lambda: f"{pattern} in: {shown.decode()}", patience=300, every=0.1)
-    bash = "exec env -u R TERM=xterm PS1='ready> ' setsid -wc bash --norc -i"
-    with subprocess.Popen(host.shell(bash), stdin=its, stdout=its, stderr=its) as process:
+    bash = "env -u R TERM=xterm PS1='ready> ' bash --norc -i"
+    command = f"exec setsid -wc {login} {shlex.quote(bash) if login else bash}"
+    with subprocess.Popen(host.shell(command), stdin=its, stdout=its, stderr=its) as process:
         try:
             seen = 0
             seen += waits_for("ready> ").end()
@@ -77,6 +79,21 @@ def copy_to_others(c: Cluster, hosts: dict[str, Server], step: str) -> None:
     for name in ("h2", "h3"):
         shutil.copy(first.path(f"/root/{c.address(name)}.input"), hosts[name].path("/root/input"))
         hosts[name].sh(first.path(f"/root/{c.address(name)}.command").read_text())
+
+
+def allow_ssh(c: Cluster, hosts: dict[str, Server], user: str) -> None:
+    """Lets that user on h1 log in to every host with a key. The hosts need an sshd."""
+    def run_as_user(host: Server, script: str) -> str:
+        return host.sh(f"runuser -l {user} -c {shlex.quote(script)}")
+    first = hosts["h1"]
+    key = run_as_user(first, "mkdir -p .ssh; ssh-keygen -q -t ed25519 -N '' -f .ssh/id_ed25519;"
+                             "cat .ssh/*.pub")
+    for name, host in hosts.items():
+        run_as_user(host, f"mkdir -p .ssh; echo {key.strip()} >.ssh/authorized_keys")
+        known = host.path("/etc/ssh/ssh_host_ed25519_key.pub").read_text().strip()
+        run_as_user(first, f"echo {c.address(name)} {known} >>.ssh/known_hosts")
+        eventually(lambda: "inside" in run_as_user(first, f"ssh {c.address(name)} echo inside || :"),
+                   f"{user} can log in on {name}", patience=60, every=0.5)
 
 
 def set_up_first_host(hosts: dict[str, Server], passwords: dict[str, str] = PASSWORDS) -> str:

@@ -2,16 +2,21 @@
 """The ways from the package to the first handover, pasted into terminals on booted hosts."""
 
 import re
+import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from cluster import Cluster
+from cluster import REPO, Cluster
+from migrations import install_everywhere, start_two_masters
 from netns import eventually
-from readme_steps import (at_a_terminal, copy_to_others, follow_the_readme, here, install_package,
-                          package_for, read_steps)
+from readme_steps import (PASSWORDS, allow_ssh, at_a_terminal, copy_to_others, follow_the_readme,
+                          here, install_package, package_for, read_steps, set_up_first_host)
+from resp import Resp
 from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, Debian, Protected, needs_systemd
 
 pytestmark = [pytest.mark.soak, needs_systemd]
 PACKAGE = "deb/svipd_*.deb"
+NEXT_HOST_S = 30  # The user's way to the next host. svipd replaces a missing peer after about 11 s.
 
 # Users have this in their own scripts and notes.
 STEP_2_OF_1_5_1 = r"""
@@ -93,3 +98,119 @@ def test_step_2_of_the_readme_of_1_5_1_still_works(make_cluster):
     install_package(hosts, PACKAGE)
     at_a_terminal(hosts["h1"], here(STEP_2_OF_1_5_1), "Sentinel", "Redis", "Sentinel")
     follow_remaining_steps(c, hosts, *read_steps()[2:])
+
+
+class Application:
+    """Writes at a master's own address, over one connection. Any error or timeout is a failure."""
+
+    def __init__(self, c, name):
+        self.link = Resp(c.address(name), 6379, ns=c.hosts["client"].ns, timeout=10)
+        self.link.call("AUTH", REDIS_PASSWORD)
+        self.requests = 0
+
+    def write_while(self, action, *args):
+        with self.link, ThreadPoolExecutor(1) as pool:
+            running = pool.submit(action, *args)
+            while not running.done():
+                self.requests += 1
+                assert self.link.call("INCR", "requests") == self.requests
+                time.sleep(0.05)
+            return running.result()
+
+
+def test_the_readme_costs_an_application_at_the_masters_address_no_request(make_cluster):
+    c, hosts = boot_hosts(make_cluster)
+    allow_ssh(c, hosts, "root")
+    copy, start, look, handover = read_steps()[2:]
+
+    def follow_steps_1_to_5():
+        install_package(hosts, PACKAGE)
+        set_up_first_host(hosts)
+        at_a_terminal(hosts["h1"], copy)
+        for name in "h3", "h2", "h1":
+            assert not c.holders()
+            at_a_terminal(hosts[name], start)
+            time.sleep(NEXT_HOST_S)
+        at_a_terminal(hosts["h2"], f"(set -e\n{look})")
+    Application(c, "h1").write_while(follow_steps_1_to_5)
+    assert (c.named(), c.epoch()) == ("h1", 0)
+    hand_over_without_loss(c, hosts, handover)
+
+
+def test_a_user_with_sudo_copies_the_same_files_with_the_same_guards(make_cluster):
+    c, hosts = boot_hosts(make_cluster)
+    if not hosts["h1"].path("/usr/bin/sudo").exists():
+        pytest.skip("the hosts have no sudo: remove build/soak/host, and run ./bootstrap soak-deps")
+    passwords = {**PASSWORDS, "sudo": "a-password-for-sudo"}
+    for host in hosts.values():
+        host.sh(f"""useradd -m -s /bin/bash -G sudo admin; echo admin:{passwords["sudo"]} | chpasswd
+            echo 'Defaults passprompt="Password of sudo: ", !fqdn' >/etc/sudoers.d/prompt""")
+    allow_ssh(c, hosts, "admin")
+    install_everywhere(hosts)
+    set_up_first_host(hosts)
+    readme = (REPO / "README.md").read_text()
+    block = here(re.search(r"^sudo svipd -t.*?^done\)", readme, re.S | re.M)[0])
+
+    def paste(status):
+        shown = at_a_terminal(hosts["h1"], block, *["sudo"] * 3, passwords=passwords, status=status,
+                              login=f"runuser -u admin -- ssh -t {c.address('h1')}")
+        assert [host.sh("ls ~admin") for host in hosts.values()] == [""] * 3
+        return shown
+
+    def list_files(name):
+        return hosts[name].sh("cd /etc/svipd; stat -c '%n %U %a' . *; cat *")
+    expected = list_files("h1")
+    hosts["h1"].sh("echo h1 >/etc/svipd/host.crt; echo h1 >/etc/svipd/other.password")
+    hosts["h2"].sh("svipctl keygen /etc/svipd/key")
+    of_another_cluster = list_files("h2")
+    assert f"not copied to {c.address('h2')}" in paste(status=1)
+    assert (list_files("h2"), list_files("h3")) == (of_another_cluster, expected)
+    hosts["h2"].sh("rm /etc/svipd/key")
+    paste(status=0)
+    assert (list_files("h2"), list_files("h3")) == (expected, expected)
+
+    start, look, handover = read_steps()[3:]
+    for host in hosts.values():
+        at_a_terminal(host, start)
+    at_a_terminal(hosts["h2"], f"(set -e\n{look})")
+    hand_over_without_loss(c, hosts, handover)
+
+
+@pytest.mark.parametrize("option", ["", " --dir /srv/svipd"], ids=["service", "by hand"])
+def test_beginning_anew_corrects_a_vip_and_moves_no_master(make_cluster, option):
+    c, hosts = start_two_masters(make_cluster, "10.77.0.51")
+    other = c.instances[1]
+    eventually(lambda: [(v["replicas"], v["sentinels"]) for v in c.views(other).values()]
+               == [(2, 3)] * 3, lambda: c.views(other), patience=90)
+    allow_ssh(c, hosts, "root")
+    install_everywhere(hosts)
+
+    def run_setup(vip, *prompts, status=0):
+        """Returns the steps that it prints."""
+        command = f"svipctl setup --sentinel 10.77.0.11 --vip mymaster={vip} --vip other=10.77.0.51"
+        shown = at_a_terminal(hosts["h1"], command + option, *prompts, status=status)
+        return re.search(r"^# .*(?=^status)", shown.replace("\r", ""), re.S | re.M)[0].split("\n\n")
+
+    def set_up(vip):
+        copy, start = run_setup(vip, "Sentinel", "Redis")[:2]
+        at_a_terminal(hosts["h1"], copy)
+        for host in hosts.values():
+            at_a_terminal(host, start)
+        for host in hosts.values():
+            host.sh("svipctl wait-ready 120", timeout=140)
+        assert f" {vip}/" in hosts["h1"].sh("ip address")
+
+    def begin_anew():
+        maintenance, stop, move = run_setup("10.77.0.50", status=1)
+        for host in hosts.values():
+            at_a_terminal(host, maintenance)
+        for host in hosts.values():  # The masters' hosts come first, which is the worst order.
+            at_a_terminal(host, stop)
+            time.sleep(NEXT_HOST_S / 2)
+        for host in hosts.values():
+            at_a_terminal(host, move)
+        set_up("10.77.0.50")
+    set_up("10.77.0.60")
+    Application(c, "h1").write_while(begin_anew)
+    assert [(c.named(i), c.epoch(i)) for i in c.instances] == [("h1", 0), ("h2", 0)]
+    assert "10.77.0.60" not in hosts["h1"].sh("ip address")
