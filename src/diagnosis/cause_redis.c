@@ -339,7 +339,7 @@ cause_conflict(struct cause *c)
 	const struct slot *s = c->slot;
 
 	return s->conflicts > 0 && c->report->now - s->conflict_at < CONFLICT_RECENT_MS &&
-	       cause_next(c, "remove the address from the host with that MAC") &&
+	       cause_next(c, WHY_END_CONFLICT) &&
 	       cause_say(c,
 	           "%s: another host answered for an address, %" PRIu64 " time%s (last: %s)",
 	           c->conf->name, s->conflicts, s->conflicts == 1 ? "" : "s", s->errors->conflict);

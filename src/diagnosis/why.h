@@ -11,6 +11,10 @@ enum { WHY_TEXT_MAX = 3072 };
 /* The only advice on ending a dry run: in any other order, two hosts may have the VIP. */
 #define WHY_END_DRY_RUN "to end the dry run, follow \"The cutover by hand\" in MIGRATE.md"
 
+/* The advice on an address conflict. svipd cannot tell which side has the wrong address. */
+#define WHY_END_CONFLICT                                                                           \
+	"if the address belongs to the host with that MAC, the VIP is wrong: correct it in a copy of svipd.conf, and run «svipctl config apply FILE»; otherwise remove the address from that host"
+
 /*
  * Writes why the instance is in its state: one English sentence with the numbers of the deciding
  * rule, in printable ASCII, without a full stop. Returns out.

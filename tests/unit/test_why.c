@@ -317,7 +317,7 @@ a_conflict_names_the_other_host_and_the_way_back(void **state)
 	    "fault: another host answers for 10.0.0.50 at 02:00:00:00:00:01, and on-conflict = "
 	    "yield-and-fault; this node tries again 30 s after the last conflict, in 27 s at the "
 	    "earliest");
-	assert_non_null(next());
+	assert_non_null(strstr(next(), "the VIP is wrong"));
 }
 
 static void
