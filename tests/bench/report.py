@@ -360,24 +360,22 @@ def preface(records):
     """Says under which load the machine was, what was repeated, and what is missing from the tables."""
     loads = sorted(r["load"] for r in records)
     failed, skipped = ([r["job"] for r in records if r["bench"] == kind] for kind in ("error", "skipped"))
-    text = f"The machine's load was between {loads[0]} and {loads[-1]}. " if loads else ""
+    text = f"The machine's load was between {loads[0]} and {loads[-1]}." if loads else ""
     repeated = Counter({r["job"]: r["earlier"] for r in records if r["earlier"]}.values())
-    if repeated:
-        text += (f"The benchmark repeated {sum(repeated.values())} of its jobs, "
-                 f"{repeated['failed']} of them after a failed attempt. "
-                 "The tables use only the last attempt of each job. ")
-    else:
-        text += "No job was repeated. "
+    total = sum(repeated.values())
+    if total:
+        text += f" The benchmark repeated {total} job{'s' * (total != 1)}"
+        if repeated["failed"] != total:
+            text += f", {repeated['failed']} of them"
+        text += " after a failed attempt."
     if failed:
-        text += f"These jobs ended with an error: {'; '.join(failed)}."
-    else:
-        text += "None of those last attempts had an error." if repeated else "None had an error."
+        text += f" These jobs ended with an error: {'; '.join(failed)}."
     if skipped:
         parts = Counter(job.split()[0] for job in skipped)
         text += f" Runs left out for lack of time: {', '.join(f'{count} of `{part}`' for part, count in parts.items())}."
     if any(r["bench"] == "baseline" and not r["present"] for r in records):
         text += f" svipd {VERSION} was not measured, because its commit is not in this copy of the source."
-    return text + "\n\n"
+    return text.lstrip() + "\n\n"
 
 
 def markdown(records, out, details=True):

@@ -141,4 +141,11 @@ def test_repeated_jobs_are_counted(tmp_path):
     path.write_text("\n".join(json.dumps({"job": job, "run": run, "bench": kind, "load": 1})
                               for job, run, kind in runs))
     preface = report.preface(jobs.read(path))
-    assert "repeated 2 of its jobs, 1 of them after a failed attempt." in preface
+    assert "repeated 2 jobs, 1 of them after a failed attempt." in preface
+
+
+def test_the_preface_is_silent_on_what_has_not_happened():
+    once = {"job": "once", "bench": "scene", "load": 1, "earlier": None}
+    again = {"job": "again", "bench": "scene", "load": 2, "earlier": "failed"}
+    assert report.preface([once]) == "The machine's load was between 1 and 1.\n\n"
+    assert report.preface([once, again]).endswith("2. The benchmark repeated 1 job after a failed attempt.\n\n")
