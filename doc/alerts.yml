@@ -178,7 +178,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} receives heartbeats that fail authentication"
-          description: "A node has a different key, or heartbeats are being forged. Run on that node: svipctl status"
+          description: "A node has a different key, another cluster has the same name, or heartbeats are being forged. Run on that node: svipctl status"
           runbook_url: "RUNBOOK.md#svipdbadkey"
       - alert: SvipdNotifyFails
         expr: increase(svipd_notify_runs_total{result!="done"}[15m]) > 0
