@@ -77,6 +77,11 @@ const struct survey_sentinel *handover_sentinel(struct handover *, const struct 
  * Returns false if no Sentinel is left.
  */
 bool handover_pick_sentinel(struct handover *, const struct handover_facts *);
+/*
+ * Returns the first of the Sentinels that have a bit in `sentinels`, in the order in which all nodes
+ * pick them, or -1.
+ */
+int handover_find_first(const struct handover *, const struct handover_facts *, uint32_t sentinels);
 /* Makes this Sentinel the one to ask. */
 void handover_turn_to(struct handover *, const struct handover_facts *, int sentinel);
 
@@ -105,6 +110,13 @@ handover_plan_allows(const struct handover_plan *p)
 	return p->plan.verdict == PLAN_GO || p->plan.verdict == PLAN_STEER;
 }
 
+/* Returns true if Sentinel could choose this replica. */
+bool handover_plan_may_choose(const struct handover_plan *, const struct svip_host *);
+
+/* Returns true if the replicas may be paused to speed up the failover. */
+bool handover_may_pause_replicas(
+    const struct handover *, const struct handover_facts *, const struct handover_plan *);
+
 /*
  * Checks right before the request that Sentinel can still promote only one of h->choice, and
  * describes the request in h->request. Returns false if the attempt has failed. Sets
@@ -117,11 +129,28 @@ bool handover_recheck(struct handover *, const struct handover_facts *,
 /* ---- handover_moment.c ---- */
 
 /*
- * Delays the request until the moment at which Sentinel fails over fastest, which shortens the
- * pause of writes by most of a second. Waits only while clients are served. May choose another
- * Sentinel, and then overwrites the plan with that one's. Returns true while the handover waits.
+ * Returns the Sentinel, among those with a bit in `sentinels`, that has the best trade-off between
+ * waiting for its fastest moment (moment.h) and the length of the pause of writes. Returns -1 if no
+ * moment comes in time, or if a handover with the present plan does not wait for one.
+ */
+int handover_find_fastest(const struct handover *, const struct handover_facts *,
+    const struct handover_plan *present, uint32_t sentinels);
+
+/*
+ * Delays the request until the moment at which the chosen Sentinel fails over fastest, which
+ * shortens the pause of writes by most of a second. Waits only while clients are served. Returns
+ * true while the handover waits.
  */
 bool handover_awaits_moment(
+    struct handover *, const struct handover_facts *, const struct handover_plan *);
+
+/* ---- handover_leader.c ---- */
+
+/*
+ * Takes the plan for the Sentinel to ask, and turns to a better leader if there is one. It then
+ * overwrites the plan with that one's. Returns the Sentinel to ask.
+ */
+const struct survey_sentinel *handover_choose_leader(
     struct handover *, const struct handover_facts *, struct handover_plan *);
 
 /* ---- handover_request.c: from the pause until Sentinel has promoted a replica ---- */

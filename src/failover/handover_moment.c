@@ -30,34 +30,53 @@ moment_of(const struct handover_plan *p, const struct survey_sentinel *s)
 	return moment_find(age, n);
 }
 
-/*
- * Chooses the Sentinel with the best trade-off between waiting for its fastest moment (moment.h)
- * and the length of the pause of writes, and makes the plan for that Sentinel. Returns the time
- * until its moment, or 0 if no moment comes in time.
- */
-static svip_ms
-turn_to_moment(struct handover *h, const struct handover_facts *f, struct handover_plan *p)
+/* Returns true if clients are served, and the handover still has time to wait for a moment. */
+static bool
+may_await_moment(const struct handover *h, const struct handover_facts *f)
+{
+	bool urgent = h->opt.kind == HANDOVER_AUTO || handover_is_forced(h) || h->opt.now;
+
+	return !urgent && f->master.holds && (h->patience == 0 || h->now <= h->patience);
+}
+
+static bool
+comes_in_time(const struct handover *h, struct moment m)
+{
+	return m.in_ms <= (h->patience != 0 ? h->patience - h->now : HANDOVER_LISTED_MS);
+}
+
+static bool
+has_one_choice(const struct handover_plan *p)
+{
+	return (p->plan.choices & (p->plan.choices - 1)) == 0;
+}
+
+int
+handover_find_fastest(const struct handover *h, const struct handover_facts *f,
+    const struct handover_plan *present, uint32_t sentinels)
 {
 	enum { WORTH = 20 }; /* this many ms of waiting are worth 1 ms less of pause */
-	svip_ms least = SVIP_NEVER, wait = 0;
+	svip_ms least = SVIP_NEVER;
+	int fastest = -1;
 
+	if (!may_await_moment(h, f) || has_one_choice(present))
+		return -1;
 	for (int k = 0; k < f->n_sentinels; k++) {
 		const struct survey_sentinel *s = &f->survey->sentinel[k];
+		struct handover_plan p;
 		struct moment m;
 
-		if (!handover_may_ask(h, f, k) || !handover_is_able(s))
+		if ((sentinels >> k & 1) == 0 || !handover_may_ask(h, f, k) || !handover_is_able(s))
 			continue;
-		handover_plan(h, f, s, p);
-		m = moment_of(p, s);
-		if (p->plan.verdict != PLAN_GO || m.in_ms > h->patience - h->now ||
+		handover_plan(h, f, s, &p);
+		m = moment_of(&p, s);
+		if (p.plan.verdict != PLAN_GO || !comes_in_time(h, m) ||
 		    m.in_ms + WORTH * m.loss_ms >= least)
 			continue;
 		least = m.in_ms + WORTH * m.loss_ms;
-		wait = m.in_ms;
-		handover_turn_to(h, f, k);
+		fastest = k;
 	}
-	handover_plan(h, f, &f->survey->sentinel[h->request.sentinel], p);
-	return wait;
+	return fastest;
 }
 
 /*
@@ -90,20 +109,21 @@ say_waiting(struct handover *h, svip_ms ms)
 }
 
 bool
-handover_awaits_moment(struct handover *h, const struct handover_facts *f, struct handover_plan *p)
+handover_awaits_moment(
+    struct handover *h, const struct handover_facts *f, const struct handover_plan *p)
 {
+	struct moment m = moment_of(p, &f->survey->sentinel[h->request.sentinel]);
 	bool said = h->patience != 0;
-	bool urgent = h->opt.kind == HANDOVER_AUTO || handover_is_forced(h) || h->opt.now;
 	svip_ms wait;
 
-	if (urgent || !f->master.holds || (said && h->now > h->patience))
+	if (!may_await_moment(h, f))
 		return false;
 	if (!said)
 		h->patience = h->now + HANDOVER_LISTED_MS;
-	if ((p->plan.choices & (p->plan.choices - 1)) == 0)
+	if (has_one_choice(p))
 		wait = is_too_early_to_pause_replica(p) ? WAKE_MS : 0;
 	else
-		wait = turn_to_moment(h, f, p);
+		wait = comes_in_time(h, m) ? m.in_ms : 0;
 	if (wait == 0)
 		return false;
 	if (!said)

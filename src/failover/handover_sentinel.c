@@ -54,6 +54,18 @@ comes_first(const struct handover *h, const struct handover_facts *f, int a, int
 	return (svip_host_order(&f->sentinel[a], &f->sentinel[b]) < 0) != f->reversed;
 }
 
+int
+handover_find_first(const struct handover *h, const struct handover_facts *f, uint32_t sentinels)
+{
+	int first = -1;
+
+	for (int i = 0; i < f->n_sentinels; i++) {
+		if ((sentinels >> i & 1) != 0 && (first == -1 || comes_first(h, f, i, first)))
+			first = i;
+	}
+	return first;
+}
+
 /*
  * All nodes pick the same Sentinel, whatever the order of their lists. If two nodes request a
  * failover, that Sentinel then refuses the second request.
@@ -61,17 +73,16 @@ comes_first(const struct handover *h, const struct handover_facts *f, int a, int
 bool
 handover_pick_sentinel(struct handover *h, const struct handover_facts *f)
 {
-	int first = -1;
+	uint32_t left = 0;
 
 	if (h->request.sentinel >= 0 && f->usable[h->request.sentinel])
 		return true;
 	for (int i = 0; i < f->n_sentinels; i++) {
-		if ((handover_may_ask(h, f, i) || (is_left(h, f, i) && f->aborted[i])) &&
-		    (first == -1 || comes_first(h, f, i, first)))
-			first = i;
+		if (handover_may_ask(h, f, i) || (is_left(h, f, i) && f->aborted[i]))
+			left |= 1u << i;
 	}
-	handover_turn_to(h, f, first);
-	return first != -1;
+	handover_turn_to(h, f, handover_find_first(h, f, left));
+	return left != 0;
 }
 
 /*

@@ -16,6 +16,7 @@ TESTS += %D%/rules
 	%D%/test_dataset.c \
 	%D%/test_decide.c \
 	%D%/test_handover_check.c \
+	%D%/test_handover_leader.c \
 	%D%/test_handover_plan.c \
 	%D%/test_handover_request.c \
 	%D%/test_max_loss.c \

@@ -126,7 +126,8 @@ TABLE(plan_for_dead_master, start_dead, (make_plan(), made.plan.verdict))
 	    result == PLAN_PASSES_OVER);
 }
 
-TABLE(may_pause_replicas, start_dead, (make_plan(), may_pause_replicas(&handover, &known, &made)))
+TABLE(handover_may_pause_replicas, start_dead,
+    (make_plan(), handover_may_pause_replicas(&handover, &known, &made)))
 {
 	ROW(1, "the leader sees the master down", leader->sees_down = true, !result);
 	ROW(1, "it has yet to see who has more",

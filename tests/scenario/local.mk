@@ -25,6 +25,7 @@ scenario_stories = \
 	%D%/test_protect.c \
 	%D%/test_handover.c \
 	%D%/test_holding.c \
+	%D%/test_leader.c \
 	%D%/test_lingering_leader.c \
 	%D%/test_loss.c \
 	%D%/test_members.c \
