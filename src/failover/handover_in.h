@@ -78,8 +78,8 @@ const struct survey_sentinel *handover_sentinel(struct handover *, const struct 
  */
 bool handover_pick_sentinel(struct handover *, const struct handover_facts *);
 /*
- * Returns the first of the Sentinels that have a bit in `sentinels`, in the order in which all nodes
- * pick them, or -1.
+ * Returns the first of the Sentinels that have a bit in `sentinels`, in the order in which all
+ * nodes pick them, or -1.
  */
 int handover_find_first(const struct handover *, const struct handover_facts *, uint32_t sentinels);
 /* Makes this Sentinel the one to ask. */

@@ -526,7 +526,8 @@ track_holder(struct trigger *t, const struct master_view *m, bool suspected)
 
 	t->held |= held;
 	/* has_held covers a VIP that this node acquired and released between two calls. */
-	t->ever_held |= held || m->in->has_held;
+	t->ever_held |=
+	    m->in->has_held || (held && core_has_acquired(m->core, m->instance, t->node));
 	trigger_note_served(t, held && !suspected, m->now);
 }
 

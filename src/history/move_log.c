@@ -180,9 +180,10 @@ static void
 note_held(const struct context *d, int instance, svip_ms now, int64_t wall_us)
 {
 	struct last_held *held = &ipc_server_snapshot()->moves.last_held[instance];
+	const struct move_log *w = &master_of(instance)->moves;
 	int holder = core_holder(&d->core, instance, now);
 
-	if (holder == -1 || master_of(instance)->moves.pending || master_of(instance)->moves.lost)
+	if (holder == -1 || w->holder.family == 0 || w->pending || w->lost)
 		return;
 	memcpy(held->name, d->slot[instance].name, sizeof(held->name));
 	held->wall_us =
@@ -356,6 +357,9 @@ look(int instance, svip_ms now)
 	if (d->slot[instance].redis.role == ROLE_REPLICA)
 		w->restarted = false;
 	last = svip_addr_find(&w->holder, d->set->node, d->set->n_nodes);
+	/* The first record proves to auto-failover that the VIP has existed, so it must be sure. */
+	if (holder != -1 && w->holder.family == 0 && !core_has_acquired(&d->core, instance, holder))
+		return;
 	/*
 	 * Ignore a former holder whose heartbeats resume: it seems to have the VIP until its
 	 * current state arrives.

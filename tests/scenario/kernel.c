@@ -19,7 +19,7 @@ static struct rtnl_link interface = {
 	.ifindex = 2, .name = "eth0", .up = true, .ethernet = true, .mac = { 2, 0, 0, 0, 0, 1 }
 };
 static int instance = -1;
-static bool held, going, observes, resets;
+static bool held, going, refusing, observes, resets;
 static ev_io news;
 static void (*on_conflict)(int, const struct svip_addr *, const uint8_t[6], unsigned);
 
@@ -139,6 +139,9 @@ vip_hold(int i, svip_ms until)
 
 	if (until <= clock_ms())
 		return;
+	refusing = HERE->refuses_address;
+	if (refusing)
+		return;
 	held = true;
 	going = false;
 	if (!observes)
@@ -169,6 +172,10 @@ vip_drop(int i, bool reset)
 void
 vip_confirm(void)
 {
+	if (refusing) {
+		refusing = false;
+		call.refused(instance, EACCES);
+	}
 	if (!going)
 		return;
 	going = false;

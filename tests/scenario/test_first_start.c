@@ -60,6 +60,20 @@ STORY(a_first_start_with_a_wrong_interface_leaves_the_master_alone)
 	CHECK(holder() == A);
 }
 
+/* While the node tries to add the address, its heartbeats say that it may have it. */
+SWEEP_BY(an_address_that_the_kernel_refuses_proves_no_holder, 0, 2, 1)
+{
+	start_without_svipd(NULL);
+	world->host[A].refuses_address = true;
+	start_svipd(B);
+	start_svipd(C);
+	run(3000 + at * 37);
+	start_svipd(A);
+	run(MINUTE_MS);
+	SAYS(svipctl_why(B), "auto-failover (cannot-hold) " NO_HOLDER_YET);
+	check_master_is_undisturbed();
+}
+
 STORY(a_restart_of_svipd_beside_the_replicas_proves_no_holder)
 {
 	start_without_svipd(NULL);

@@ -211,10 +211,17 @@ the_holder_is_this_node_or_a_living_peer_that_says_so(void **state)
 	hear(&hb);
 	assert_int_equal(core_holder(core, 0, now), 2);
 	assert_int_equal(core_holder(core, 0, now + 1501), -1);
+	assert_false(core_has_acquired(core, 0, 2)); /* it is still adding the addresses */
+	hb = beat(2);
+	hb.instance[0].holding = true;
+	hb.instance[0].state = CORE_MASTER;
+	hear(&hb);
+	assert_true(core_has_acquired(core, 0, 2));
 
 	start_with(&conf);
 	take();
 	assert_int_equal(core_holder(core, 0, now), 0);
+	assert_true(core_has_acquired(core, 0, 0));
 
 	conf.observe = true; /* it would hold: that isn't holding */
 	start_with(&conf);

@@ -100,9 +100,9 @@ start(int self)
 		c.conf.node[k][15] = (uint8_t)(k + 1);
 		c.peer[k].heard = c.peer[k].unknown = SVIP_LONG_AGO;
 		c.peer[k].heard_config = true;
-		in->peer[k] = (struct peer_instance){
-			.known = k != self, .holding = k == 0, .state = CORE_BACKUP
-		};
+		in->peer[k] = (struct peer_instance){ .known = k != self,
+			.holding = k == 0,
+			.state = k == 0 ? CORE_MASTER : CORE_BACKUP };
 		ping[k] = (struct sentinel_ping){ .down_after_ms = 30000, .quorum = 2 };
 	}
 	in->link_up = true;
