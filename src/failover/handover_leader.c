@@ -53,7 +53,10 @@ is_as_good(const struct handover_plan *other, const struct handover_plan *presen
 	return true;
 }
 
-/* Sentinels that could lead in place of one beside its own target, with a bit for each. */
+/*
+ * Sentinels that could lead in place of one beside its own target, with a bit for each. They also
+ * replace one that has aborted the last request: saving writes comes before keeping them free.
+ */
 struct substitutes {
 	uint32_t on_third_host, on_masters_host;
 };

@@ -68,7 +68,8 @@ handover_find_first(const struct handover *h, const struct handover_facts *f, ui
 
 /*
  * All nodes pick the same Sentinel, whatever the order of their lists. If two nodes request a
- * failover, that Sentinel then refuses the second request.
+ * failover, that Sentinel then refuses the second request. For a live master,
+ * handover_choose_leader() may turn to another one later.
  */
 bool
 handover_pick_sentinel(struct handover *h, const struct handover_facts *f)
