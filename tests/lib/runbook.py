@@ -14,6 +14,7 @@ from netns import eventually
 from procedures import DefaultUserHost, Host, read_section
 from servers import built, write
 
+WITHOUT_SAVE = {"save=yes": "save=no"}
 REPLICAOF = "$R-cli -e REPLICAOF 10.0.0.12 6379 && $R-cli -e CONFIG REWRITE"
 WITHOUT_PAUSE = {"svipctl auto-failover pause": "", "svipctl auto-failover resume": ""}
 
@@ -32,10 +33,17 @@ class Entry:
         self.quote(f"`{command}`")
         return host.type(command, **options)
 
-    def keep_copy(self, host: Host) -> str:
+    def keep_copy(self, host: Host, **options: Any) -> str:
         """Returns the directory of the copy."""
         self.quote("(#keep-a-copy-of-the-data)")
-        return re.search(r"the copy is in (\S+) exit", host.follows("Keep a copy of the data"))[1]
+        return keep_copy(host, **options)
+
+    def keep_copies(self, hosts: Sequence[Host], master: Host) -> dict[Host, str]:
+        """Keeps a copy on those of these hosts that are no connected replicas of the master."""
+        self.quote("unless its `ROLE` shows the chosen master's address and `connected`")
+        connected = f"slave {master.c.address(master.name)} 6379 connected "
+        return {host: self.keep_copy(host) for host in hosts
+                if not host.type("$R-cli ROLE", status="0|1").startswith(connected)}
 
     def read_last_move(self, host: Host) -> tuple[str, str]:
         """The hosts in the columns FROM and TO of the last row that has an address under TO."""
@@ -43,25 +51,49 @@ class Entry:
         return host.c.host_of(rows[-1][0]), host.c.host_of(rows[-1][1])
 
 
-def copy_for_rescue(host: Host, **options: Any) -> str:
-    said = host.follows("Rescue writes from a former master", **options)
-    copy = re.search(r"the copy is in (\S+)", said)[1]
-    eventually(lambda: "eady to accept connections" in host.path(f"{copy}/log").read_text(),
+def keep_copy(host: Host, **options: Any) -> str:
+    """Follows "Keep a copy of the data", and returns the directory of the copy."""
+    said = host.follows("Keep a copy of the data", **options)
+    return re.search(r"the copy is in (\S+) exit", said)[1]
+
+
+def start_private_redis(host: Host, copy: str, options: str = "") -> None:
+    log = host.path(f"{copy}/log")
+    log.unlink(missing_ok=True)
+    own = {"COPY": copy, "--daemonize yes": f"--daemonize yes {options}"}
+    host.follows("Rescue writes from a former master", own=own)
+    eventually(lambda: "eady to accept connections" in log.read_text(),
                "the private Redis has loaded the copy")
+
+
+def copy_for_rescue(host: Host) -> str:
+    """Step 2 of "Rescue writes from a former master"."""
+    copy = Entry("Rescue writes from a former master").keep_copy(host)
+    start_private_redis(host, copy)
     return copy
 
 
 def read_copy(host: Host, copy: str) -> list[str]:
     """Returns the keys, and stops the private Redis."""
     own = {"$copy": copy}
-    keys = host.type("env -u REDISCLI_AUTH $R-cli -s $copy/socket --scan", own=own).split()
+    keys = host.type("env -u REDISCLI_AUTH $R-cli -s $copy/socket --scan", own=own).split()[:-2]
     host.type("env -u REDISCLI_AUTH $R-cli -s $copy/socket SHUTDOWN NOSAVE", own=own)
     return keys
 
 
-def read_kept_keys(host: Host, directory: str) -> set[str]:
+def read_kept_keys(host: Host, copy: str) -> set[str]:
     """Reads a copy as "Keep a copy of the data" describes."""
-    return set(read_copy(host, copy_for_rescue(host, own={"/var/lib/${R:?}": directory})))
+    start_private_redis(host, copy)
+    return set(read_copy(host, copy))
+
+
+def export_copy(host: Host, copy: str) -> Path:
+    """Returns the file with which "Keep a copy of the data" restores a whole copy."""
+    start_private_redis(host, copy)
+    host.type("env -u REDISCLI_AUTH $R-cli -s $copy/socket --rdb $copy/backup.rdb",
+              own={"$copy": copy})
+    read_copy(host, copy)
+    return host.path(f"{copy}/backup.rdb")
 
 
 def bring_back(c: Cluster, hosts: Sequence[Host], off: Host, master: Host,

@@ -7,7 +7,7 @@ import pytest
 from automatic import call
 from netns import eventually
 from procedures import begin, fill, read_section, served
-from runbook import Entry, copy_for_rescue, read_copy, read_kept_keys
+from runbook import Entry, read_copy, read_kept_keys, start_private_redis
 from servers import needs_systemd
 from upkeep import GUIDE, check_failover, stop_servers, stop_svipd, wait_ready
 
@@ -94,6 +94,5 @@ def test_a_copy_keeps_a_snapshot_that_redis_has_not_loaded(make_cluster, product
     h1.sh(f"grep -q since-the-start {copy}/{file}")
     options = "--appendonly no --dbfilename dump.rdb~"
     Entry("Keep a copy of the data").quote(options)
-    own = {"/var/lib/${R:?}": copy, "--daemonize yes": f"--daemonize yes {options}",
-           "dump.rdb": file}
-    assert set(read_copy(h1, copy_for_rescue(h1, own=own))) >= set(keys)
+    start_private_redis(h1, copy, options.replace("dump.rdb", file))
+    assert set(read_copy(h1, copy)) >= set(keys)

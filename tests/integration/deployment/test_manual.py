@@ -136,9 +136,12 @@ cd() { pretend cd "$@"; }
 read() { pretend read "$@" && declare -g "${@: -1}=typed"; }
 [() { pretend [ "$@"; }
 date() { :; }
+size_of() { builtin echo 1; }
+unit=redis-server dir=/data copies=/root copy=/copy rdb=dump.rdb aof=appendonly.aof done=1
+dbfilename=$rdb appendonly=yes appendfilename=$aof appenddirname=appendonlydir
 """
-# These change nothing, so they may follow a failure.
-HARMLESS = r"svipctl members|podman exec svipd svipctl wait-ready|jq .*"
+# These change nothing, or remove only what the block has begun to write, so they may follow a failure.
+HARMLESS = r"svipctl members|podman exec svipd svipctl wait-ready|jq .*|rm -r /copy|rm -f (/copy/new|\S+\.part)"
 # Each line of these blocks is an alternative to the others.
 ALTERNATIVES = "./bootstrap demo", "ufw allow"
 

@@ -13,8 +13,8 @@ from check_notes import cure, notes
 from cluster import REPO
 from netns import eventually, now
 from outages import FailoverWatch
-from procedures import (CONF, PAGES, SAFE, AclFileHost, DefaultUserHost, begin, fill, on_hosts, password_steps, served,
-                        start_again, untyped, whole_again)
+from procedures import (CONF, PAGES, PREAMBLE, SAFE, AclFileHost, DefaultUserHost, begin, fill, on_hosts, password_steps,
+                        served, start_again, untyped, whole_again)
 from resp import RespError
 from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, needs_systemd, recipes, servers, write
 
@@ -40,6 +40,12 @@ def with_backup(make_cluster, redis=""):
     return c, hosts
 
 
+def run_in_bash(host, block):
+    """Runs a block after the first block of the manual, on a host without passwords."""
+    script = f"{{ {PREAMBLE}\n}} <<<$'\\n'\n{block}"
+    return host.sh(f"bash -c {shlex.quote(script)}")
+
+
 def keys(c):
     found = []
     for name in c.nodes:
@@ -51,7 +57,7 @@ def keys(c):
 def test_a_restored_backup_stays(make_cluster, record):
     c, hosts = with_backup(make_cluster)
     writer, since = c.writer(rate=20), now()
-    hosts["h1"].sh(*recipes("OPERATE.md", "Restore a backup"))
+    run_in_bash(hosts["h1"], *recipes("OPERATE.md", "Restore a backup"))
     time.sleep(4)  # auto-failover would have acted
     writer.wait_writing()
     record("outage of a writer", writer.outage(since)[0] * 1000)
@@ -64,7 +70,7 @@ def test_writes_are_refused_after_a_restore_until_a_replica_has_the_backup(make_
     """With the recommended settings, as the manual says."""
     c, hosts = with_backup(make_cluster, "min-replicas-to-write 1\nrepl-diskless-sync yes\nrepl-diskless-sync-delay 5\n")
     restore, resume = recipes("OPERATE.md", "Restore a backup")[0].split("svipctl wait-ready")
-    hosts["h1"].sh(restore + ")")
+    run_in_bash(hosts["h1"], restore + ")")
     started = now()
     with c.redis("h1") as r:
         with pytest.raises(RespError, match="NOREPLICAS"):
@@ -74,7 +80,7 @@ def test_writes_are_refused_after_a_restore_until_a_replica_has_the_backup(make_
     refused = now() - started
     record("writes refused after the start", refused * 1000)
     assert refused > 3 and "NOREPLICAS" in (REPO / "doc/OPERATE.md").read_text().split("## Restore a backup")[1].split("\n## ")[0]
-    hosts["h1"].sh("(svipctl wait-ready" + resume)
+    run_in_bash(hosts["h1"], "(svipctl wait-ready" + resume)
     assert (c.holders(), c.epoch()) == ({"h1"}, 0)
 
 
@@ -82,7 +88,8 @@ def test_writes_are_refused_after_a_restore_until_a_replica_has_the_backup(make_
 def test_without_the_pause_the_restore_is_undone(make_cluster):
     c, hosts = with_backup(make_cluster)
     restore, = recipes("OPERATE.md", "Restore a backup")
-    assert "restored" not in hosts["h1"].sh(restore.replace("svipctl auto-failover pause", "").rstrip() + " || :").split()
+    said = run_in_bash(hosts["h1"], restore.replace("svipctl auto-failover pause", "") + "echo exit $?")
+    assert "waiting for the replicas" in said and "restored" not in said.split()
     c.wait_settled(but=["h1"])
     assert keys(c) == [["new", "old"]] * 3
 
@@ -115,7 +122,7 @@ def test_two_backups_are_taken_and_restored(make_cluster, product, redis):
 
     break_replication(c, "h3")
     h3.follows("Take a backup", says="NOMASTERLINK", status=1)
-    assert not list(h3.path("/root").glob("backup-*.rdb"))
+    assert not list(h3.path("/root").glob("backup-*"))
 
 
 @on_hosts

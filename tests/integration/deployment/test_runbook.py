@@ -16,8 +16,8 @@ from procedures import (CONF, SAFE, DefaultUserHost, Host, begin, fill, needs_ho
                         password_steps, served, start_again, untyped, whole_again)
 from readme_steps import at_a_terminal, follow_the_readme, here, package_for
 from resp import pairs
-from runbook import (WITHOUT_PAUSE, Entry, append_zeros, copy_for_rescue, read_copy, read_kept_keys,
-                     restore)
+from runbook import (WITHOUT_PAUSE, WITHOUT_SAVE, Entry, append_zeros, copy_for_rescue,
+                     export_copy, read_copy, read_kept_keys, restore)
 from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, Bare, Protected, Server, recipes, write
 from upkeep import copy_files, reinstall
 
@@ -168,7 +168,7 @@ def test_a_failover_is_pending_and_then_overdue(make_cluster, product):
 @on_hosts
 def test_max_data_loss_and_the_rescue_of_lost_writes(make_cluster, product):
     c, h1, h2, h3 = begin(make_cluster, product, redis="", max_data_loss='"6s"')
-    assert "old" not in read_copy(h1, copy_for_rescue(h1)), "an earlier incident has left a copy, without today's keys"
+    assert "old" in read_copy(h1, copy_for_rescue(h1)), "an earlier incident has left a copy"
     c.writer(rate=20)
     for name in "h2", "h3":
         break_replication(c, name)
@@ -216,10 +216,12 @@ def test_a_stalled_replica_a_wrong_bind_and_a_master_that_hangs(make_cluster, pr
 
     master.sh("systemctl kill -s STOP $R-server")
     h1.reports("is DOWN.*does not answer")
-    Entry("The VIP is down").type(master, "cp -a /var/lib/$R /root/rescue-$(date +%s)")
+    master.follows("Keep a copy of the data", says="use save=no if it hangs", status=1)
+    Entry("The VIP is down").quote("with `save=no`")
+    copy = Entry("The VIP is down").keep_copy(master, own=WITHOUT_SAVE)
     h1.type("svipctl handover mymaster --force")
     assert served(c, "big") != master.name
-    assert "big" in read_kept_keys(master, "/root/rescue-??????????")
+    assert "big" in read_kept_keys(master, copy)
 
 
 @on_hosts
@@ -583,15 +585,18 @@ def test_a_replica_with_more_data_than_the_master_is_saved(make_cluster, product
     h3.reports("^! [^!]*more data than the master[^!]*follow .A replica has more data than the master")
     assert not call(c, "h1", "EXISTS", *keys)
 
-    h2.follows("A replica has more data than the master", says="^ERR", status=1)
+    entry = Entry("A replica has more data than the master")
+    entry.type(h2, "ip route replace blackhole 10.0.0.11")
+    h2.follows("Keep a copy of the data", says="^ERR", status=1)
+    assert not list(h2.path("/root").glob("rescue-*"))
     h2.sh("chmod u+w /var/lib/$R")
-    copy = re.search(r"the copy is (\S+) exit", h2.repeats("A replica has more data than the master"))[1]
+    copy = entry.keep_copy(h2)
     h2.type("ip route del blackhole 10.0.0.11")
     h1.sh("chmod u+w /var/lib/$R")
     h1.type("$R-cli BGSAVE")
     eventually(lambda: all(info(c, name)["master_link_status"] == "up" for name in ("h2", "h3")), "the replicas have copied h1", patience=60)
     assert not any(call(c, name, "EXISTS", *keys) for name in c.nodes), "only the copy has the writes now"
-    restore(h1, h2.path(copy), "off")
+    restore(h1, export_copy(h2, copy), "off")
     whole_again(c, (h1, h2, h3), keys)
 
 

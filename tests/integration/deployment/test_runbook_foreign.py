@@ -5,19 +5,19 @@ import pytest
 from automatic import break_replication, call, info
 from cluster import SENTINEL_PORT
 from netns import eventually
-from procedures import begin, fill, needs_hosts, on_hosts, served, whole_again
-from runbook import Entry, bring_back, read_kept_keys, restore
-from servers import REDIS_PASSWORD, write
+from procedures import begin, fill, needs_hosts, on_hosts, read_section, served, whole_again
+from runbook import Entry, bring_back, export_copy, read_kept_keys, restore
+from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, write
 
 FOREIGN = Entry("A foreign Redis has joined")
 
 
-def start_staging(c, redis, with_sentinel=True):
+def start_staging(c, redis, with_sentinel=True, sentinel=""):
     """Starts an empty Redis and its Sentinel on the client's host, with production's master name and passwords, and lets it copy the VIP."""
     common = f"bind *\nprotected-mode no\nrequirepass {REDIS_PASSWORD}\n"
     for path, text in (("redis-6379.d/redis.conf", f"masterauth {REDIS_PASSWORD}\nuser sentinel on >its-own &* ~* +@all\n{redis}"),
                        ("sentinel.d/sentinel.conf", f"sentinel monitor mymaster {c.address('client')} 6379 1\n"
-                        f"sentinel auth-pass mymaster {REDIS_PASSWORD}\nsentinel config-epoch mymaster 3\nsentinel current-epoch 3\n")):
+                        f"sentinel auth-pass mymaster {REDIS_PASSWORD}\nsentinel config-epoch mymaster 3\nsentinel current-epoch 3\n{sentinel}")):
         conf = c.hosts["client"].dir / path
         write(conf, f"{common}dir {conf.parent}\n{text}")
     c.start_redis("client")
@@ -31,13 +31,25 @@ def stop_staging(c):
         c.end("client", program)
 
 
-def let_staging_take_over(c, h1, redis=""):
+def let_staging_take_over(c, h1, redis="", sentinel=""):
     """Its Sentinel has the higher epoch. The operator of staging then ends the copying, and deletes what has arrived."""
-    start_staging(c, redis)
+    start_staging(c, redis, sentinel=sentinel)
     h1.reports("the master, 10.77.0.99:6379, is not in `nodes`[^!]*A foreign Redis has joined")
     assert call(c, "h1", "EXISTS", "old"), "the data is intact while staging is a replica"
     call(c, "client", "REPLICAOF", "NO", "ONE")
     call(c, "client", "FLUSHALL")
+
+
+def shorten_failover_timeout(c, names):
+    """Sentinel waits that long, by default 3 minutes, before it points the replicas at staging."""
+    for name in names:
+        with c.redis(name, SENTINEL_PORT) as s:
+            s.call("SENTINEL", "SET", "mymaster", "failover-timeout", 10000)
+
+
+def wait_until_empty(c, names):
+    eventually(lambda: not any(info(c, name).get("db0") or info(c, name)["loading"] == "1" for name in names),
+               "these hosts are empty", patience=70, every=1)
 
 
 def take_the_master_back(c, master, *replicas):
@@ -48,9 +60,8 @@ def take_the_master_back(c, master, *replicas):
     stop_staging(c)
     sizes = [int(host.type("$R-cli DBSIZE").split()[0]) for host in hosts]
     master.type("svipctl history")
-    for host, size in zip(hosts, sizes):
-        copy = FOREIGN.keep_copy(host)
-        assert ("old" in read_kept_keys(host, copy)) == bool(size)
+    for host, copy in FOREIGN.keep_copies(replicas, master).items():
+        assert ("old" in read_kept_keys(host, copy)) == bool(sizes[hosts.index(host)])
     for _ in range(2):
         master.type("$R-cli -e REPLICAOF NO ONE && $R-cli -e CONFIG REWRITE")
         for host in replicas:
@@ -128,6 +139,30 @@ def test_only_a_replica_has_escaped_the_foreign_master_while_a_host_is_off(make_
     whole_again(c, hosts, keys)
 
 
+@needs_hosts
+def test_only_a_host_that_was_off_has_escaped_the_foreign_master(make_cluster):
+    """svipd has moved the master back, so steps 1 and 4 do not apply."""
+    c, *hosts = begin(make_cluster, "redis", "appendonly yes\nappendfsync always\n")
+    h1, h2, h3 = hosts
+    keys = fill(c, "h1", "before")
+    eventually(lambda: call(c, "h3", "EXISTS", keys[-1]), "h3 has all writes")
+    h3.switch_off()
+    shorten_failover_timeout(c, ["h1", "h2"])
+    let_staging_take_over(c, h1, sentinel=f"requirepass {SENTINEL_PASSWORD}\n")  # A failover needs its vote.
+    wait_until_empty(c, ["h1", "h2"])
+    eventually(c.holders, "svipd has moved the master back", patience=90)
+    stop_staging(c)
+    master, = (host for host in hosts if host.name in c.holders())
+
+    third_step = read_section(FOREIGN.heading).split("\n3. ")[1].split("\n4. ")[0]
+    assert "(#bring-back-a-host-that-was-off)" in third_step
+    assert bring_back(c, hosts, h3, master, slowly=True) >= set(keys)
+    forget_staging(c, hosts)
+    FOREIGN.quote("[restore the whole copy](#keep-a-copy-of-the-data) from a host that was off")
+    restore(master, export_copy(h3, h3.sh("echo /root/rescue-*").strip()), "on")
+    whole_again(c, hosts, keys)
+
+
 @on_hosts
 def test_a_foreign_master_is_stopped_before_its_data_has_arrived(make_cluster, product):
     c, h1, h2, h3 = begin(make_cluster, product, auto_failover="off")
@@ -149,12 +184,9 @@ def test_a_foreign_master_has_overwritten_the_data(make_cluster, product, auto_f
     eventually(lambda: call(c, "h2", "EXISTS", keys[-1]), "h2 has all writes")
     h2.follows("Take a backup")
     backup, = h2.path("/root").glob("backup-*.rdb")
-    for name in c.nodes:  # Sentinel waits that long, by default 3 minutes, before it points the replicas at staging.
-        with c.redis(name, SENTINEL_PORT) as s:
-            s.call("SENTINEL", "SET", "mymaster", "failover-timeout", 10000)
+    shorten_failover_timeout(c, c.nodes)
     let_staging_take_over(c, h1)
-    eventually(lambda: not any(info(c, name).get("db0") or info(c, name)["loading"] == "1" for name in c.nodes), "all hosts are empty",
-               patience=70, every=1)
+    wait_until_empty(c, c.nodes)
 
     if auto_failover == "on":
         eventually(c.holders, "svipd has moved the master back", patience=60)

@@ -30,13 +30,14 @@ def stop_waiting_for_absent_host(c, host):
 def point_the_sentinels(c, up, keys, down=None, svipd_runs=True, several=True,
                         has_new_ids=False):
     """Follows the entry. Redis does not run on the host `down`.
-    Returns the chosen host, and the copy of each host."""
+    Returns the chosen host, and the copy of each host that needs one."""
     running = [host for host in up if host is not down]
     masters = [host for host in running if POINT.type(host, "$R-cli ROLE").startswith("master")]
     assert (len(masters) > 1) == several
-    copies = {host: POINT.keep_copy(host) for host in up if several or host not in masters}
+    copies = {host: POINT.keep_copy(host) for host in masters if several}
     POINT.quote("choose the one that lacks the fewest")
     real = max(masters, key=lambda host: call(c, host.name, "EXISTS", *keys))
+    copies |= POINT.keep_copies([host for host in up if host not in masters], real)
     own = {"10.0.0.12": c.address(real.name)}
     POINT.type(real, "svipctl sentinels", status=0 if svipd_runs else 1)
     if svipd_runs:
@@ -143,6 +144,7 @@ def test_one_master_runs_and_the_sentinels_name_a_former_one(make_cluster, produ
 
     if former == "down":
         _, copies = point_the_sentinels(c, up, keys, down=h1, several=False)
+        assert list(copies) == [h1], "the connected replica needs no copy"
         kept = read_kept_keys(h1, copies[h1])
     else:
         real, _ = point_the_sentinels(c, up, keys, several=False, has_new_ids=True)

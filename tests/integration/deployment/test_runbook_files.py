@@ -1,0 +1,358 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""The blocks of the manual that copy, move or replace Redis' files: with other places and names
+than Debian's, on disks that are nearly full, and with TLS."""
+
+import base64
+import os
+import re
+import shutil
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from automatic import call, info
+from certificates import Authority
+from netns import eventually
+from procedures import (PAGES, PREAMBLE, SAFE, DefaultUserHost, begin, fill, needs_hosts, on_hosts,
+                        served)
+from runbook import (WITHOUT_SAVE, Entry, Redis62Host, export_copy, keep_copy, read_kept_keys,
+                     restore, wait_for_files)
+from servers import Protected, write
+
+KEEP = Entry("Keep a copy of the data")
+WHERE = Entry("Where Redis has its files")
+SYNCED = "appendonly yes\nappendfsync always\n"
+NAMES = 'dbfilename data.rdb\nappendfilename "writes.aof"\nAppendDirName writes\n'
+OWN_UNIT = {"variables": "UNIT=store"}
+MB = 1 << 20
+
+
+def start_alone(make_cluster, product, redis=SYNCED, kind=DefaultUserHost):
+    """One host, whose Redis has the key "old". Only that Redis runs."""
+    c = make_cluster(kind=Protected, start=False, hosts=1)
+    host = c.add(kind(c, "h1", {}, redis, product))
+    eventually(lambda: call(c, "h1", "SET", "old", "1"), "Redis runs", patience=60, every=0.5)
+    host.sh("systemctl stop svipd $R-sentinel")
+    return c, host
+
+
+def list_files(host, *directories):
+    return host.sh(f"find {' '.join(directories)} -type d -print -o ! -name .bash_history "
+                   "-printf '%p %s %i\\n' | sort")
+
+
+class MovedHost(DefaultUserHost):
+    """The unit "store" runs Redis, with other names for all its files, in a directory behind a
+    symbolic link. Debian's unit, redis.conf and directory are left over, with old files."""
+
+    def _install_redis(self, owner, redis="", sentinel=""):
+        super()._install_redis(owner, redis, sentinel)
+        r = self.product
+        conf = (self.root / f"etc/{r}/{r}.conf").read_text()
+        write(self.root / f"etc/{r}/store.conf", f"{conf}dir /srv/link\n{NAMES}", *owner)
+        write(self.root / "srv/data/writes/neighbour.aof.manifest", "of another Redis", *owner)
+        os.chown(self.root / "srv/data", *owner)
+        (self.root / "srv/link").symlink_to("data")
+        for file in "dump.rdb", "appendonlydir/appendonly.aof.1.incr.aof":
+            write(self.root / f"var/lib/{r}/{file}", "stale", *owner)
+        write(self.root / "etc/systemd/system/store.service",
+              f"[Service]\nType=notify\nUser={r}\n"
+              f"ExecStart=/usr/bin/{r}-server /etc/{r}/store.conf --supervised systemd\n")
+
+    def _power_on(self, *arguments):
+        target = self.root / "etc/systemd/system/test.target"
+        target.write_text(target.read_text().replace(f"{self.product}-server", "store"))
+        super()._power_on(*arguments)
+
+
+@on_hosts
+def test_a_copy_has_the_data_wherever_the_settings_put_it(make_cluster, product):
+    c, host = start_alone(make_cluster, product)
+    host.sh("systemctl stop $R-server; cp /etc/$R/$R.conf plain.conf;"
+            "mkdir -p /etc/systemd/system/$R-server.service.d /etc/$R/conf.d")
+    drop_in = "/etc/systemd/system/$R-server.service.d/place.conf"
+    places = {
+        "conf": f"printf '%s' 'dir \"/srv/conf\"\n{NAMES}' >>/etc/$R/$R.conf",
+        "include": f"printf '%s' '{NAMES}dir /srv/include' >/etc/$R/conf.d/place.conf;"
+                   "echo \"include /etc/$R/conf.d/*.conf\" >>/etc/$R/$R.conf",
+        "option": "printf 'ExecStart=\\nExecStart=%s\\n' \"/usr/bin/$R-server /etc/$R/$R.conf "
+                  f"--dir /srv/option --dbfilename 6379.rdb --supervised systemd\" >>{drop_in}",
+        "with space": "printf '%s\\n' 'dir \"/srv/with space\"' 'dbfilename \"a b.rdb\"' "
+                      "'appenddirname \"c d\"' >>/etc/$R/$R.conf",
+        "link": "rm -r /var/lib/$R; ln -s /srv/link /var/lib/$R",
+    }
+    for place, change in places.items():
+        host.sh(f"cat plain.conf >/etc/$R/$R.conf; install -d -o $R '/srv/{place}';"
+                f"printf '[Service]\\nReadWritePaths=/srv\\n' >{drop_in}; {change}\n"
+                "systemctl daemon-reload; systemctl reset-failed; systemctl start $R-server")
+        call(c, "h1", "SET", "running", "1")
+        assert read_kept_keys(host, keep_copy(host)) == {"running"}, place
+        call(c, "h1", "SET", "killed", "1")
+        host.sh("systemctl kill -s STOP $R-server; systemctl --no-block stop $R-server;"
+                "systemctl kill -s KILL $R-server || :; systemctl stop $R-server")
+        assert read_kept_keys(host, keep_copy(host)) == {"running", "killed"}, place
+
+
+@needs_hosts
+def test_a_copy_stops_if_it_cannot_tell_where_the_data_is(make_cluster):
+    c, host = start_alone(make_cluster, "redis", "")
+
+    def stops(says, **options):
+        host.follows("Keep a copy of the data", says=says, status=1, **options)
+        assert not list(host.path("/root").glob("rescue-*"))
+
+    stops("check the password", password="mistyped")
+    stops("Redis has no files in /var/lib/redis", own=WITHOUT_SAVE)
+    host.sh("mkdir /srv/edited -p; echo dir /srv/edited >>/etc/$R/$R.conf;"
+            "systemctl kill -s STOP $R-server")
+    stops("Redis runs with other settings", own=WITHOUT_SAVE)
+    host.sh("systemctl kill -s CONT $R-server")
+    for edit in "dir /srv/edited", "dbfilename edited.rdb", "appendonly yes":
+        host.sh(f"echo {edit} >>/etc/$R/$R.conf")
+        stops("Redis runs with other settings .* CONFIG REWRITE")
+        call(c, "h1", "CONFIG", "REWRITE")
+        copy = keep_copy(host)
+        assert "old" in read_kept_keys(host, copy)
+        KEEP.quote("Stop any private Redis on it, and remove its directory")
+        host.sh(f"rm -r {copy}")
+
+    call(c, "h1", "CONFIG", "SET", "requirepass", "")  # The client now begins with a complaint.
+    host.sh("echo dbfilename edited.rdb >>/etc/$R/$R.conf")
+    stops("Redis runs with other settings")
+    host.sh("$R-cli -e CONFIG REWRITE")
+    host.sh(f"rm -r {keep_copy(host)}")
+    host.sh("systemctl stop $R-server; echo dir ./ >>/etc/$R/$R.conf")
+    stops("'./' is no absolute path")
+
+
+@on_hosts
+def test_no_block_takes_leftovers_for_the_files_of_another_unit(make_cluster, product):
+    c, host = start_alone(make_cluster, product, kind=MovedHost)
+    call(c, "h1", "SAVE")
+    host.sh("cp /srv/data/data.rdb backup.rdb; systemctl enable $R-server")
+    host.stands_in("apt-get", "")
+    WHERE.quote("`UNIT=redis@6379`")
+    for state in "start", "stop":
+        host.sh(f"systemctl {state} store")
+        before = list_files(host, "/root", "/srv", "/var/lib/$R")
+        options = {"says": f"cannot tell that {product}-server starts .* set UNIT", "status": 1}
+        host.follows("Keep a copy of the data", **options)
+        host.follows("Restore a backup", **options)
+        host.follows("Redis does not start", **options)
+        host.follows("Redis does not start", 1, **options)
+        host.follows("A replica has rejected commands", **options)
+        host.follows("Undo an accidental FLUSHALL", 1, **options)
+        if state == "start":
+            host.follows("Undo an accidental FLUSHALL", **options)
+            host.follows("Upgrade Redis", **options)
+        assert list_files(host, "/root", "/srv", "/var/lib/$R") == before
+        assert "old" in read_kept_keys(host, keep_copy(host, **OWN_UNIT))
+
+    host.sh("echo port 6380 >>/etc/$R/$R.conf; rm -r /var/lib/$R/*; systemctl start $R-server")
+    host.follows("Restore a backup", **options)  # That unit now runs another Redis.
+
+    WHERE.quote("through a script or a container, these blocks always stop")
+    host.sh("sed -i 's|^ExecStart=|&/usr/bin/env |' /etc/systemd/system/store.service;"
+            "systemctl daemon-reload")
+    host.follows("Keep a copy of the data", says="^cannot tell that store", status=1, **OWN_UNIT)
+
+    WHERE.quote("you must set `UNIT` even for the usual name")
+    host.sh("systemctl disable --now $R-server")
+    host.follows("Keep a copy of the data", **options)
+    keep_copy(host, variables="UNIT=$R-server")
+
+
+@needs_hosts
+@pytest.mark.parametrize("product, redis", [("redis", SAFE), ("valkey", SAFE), ("valkey", "")],
+                         ids=["redis", "valkey", "valkey-snapshot"])
+def test_the_blocks_move_and_replace_the_files_of_another_unit(make_cluster, product, redis):
+    c, *hosts = begin(make_cluster, product, redis, kind=MovedHost)
+    h1, h2, h3 = hosts
+    stale = [list_files(host, "/var/lib/$R") for host in hosts]
+    h1.sh("$R-cli -a " + c.redis_password + " --rdb backup.rdb")
+    newer = fill(c, "h1", "newer")
+    h1.follows("Restore a backup", says=" restored exit", **OWN_UNIT)
+    assert [call(c, name, "EXISTS", "old", *newer) for name in c.nodes] == [1] * 3
+    h1.sh("grep -rq newer /srv/data/before-restore-*")
+
+    h3.stands_in("apt-get", "")
+    for host, heading in (h2, "A replica has rejected commands"), (h3, "Upgrade Redis"):
+        for command in "CONFIG SET replica-read-only no", "SET differs 1":
+            call(c, host.name, *command.split())
+        host.follows(heading, **OWN_UNIT)
+        assert call(c, host.name, "EXISTS", "old", "differs") == 1
+
+    if redis:
+        call(c, "h1", "FLUSHALL")
+        said = h1.follows("Undo an accidental FLUSHALL", **OWN_UNIT)
+        (file, offset), = re.findall(r"(\S+):(\d+):flushall", said, re.I)
+        h1.sh(f"test -s before-repair-*/{file}")
+        h1.follows("Undo an accidental FLUSHALL", 1, own={"FILE": file, "OFFSET": offset},
+                   **OWN_UNIT)
+        assert served(c) == "h1"
+        for host, repair in (h2, 0), (h3, 1):
+            wait_for_files(host)
+            host.sh("systemctl stop store;"
+                    "head -c 1000 /dev/zero | tee -a /srv/data/writes/*.incr.aof;"
+                    "! systemctl start store")
+            host.follows("Redis does not start", repair, **OWN_UNIT)
+            host.type("svipctl wait-ready 300")
+        h2.sh("ls /srv/data/damaged-*/writes/writes.aof.manifest")
+        h3.sh("ls /root/damaged-*/writes/writes.aof.manifest")
+    assert [call(c, name, "EXISTS", "old") for name in c.nodes] == [1] * 3
+    assert [list_files(host, "/var/lib/$R") for host in hosts] == stale
+    for host in hosts:
+        host.sh("test -s /srv/data/writes/neighbour.aof.manifest")
+
+
+def share_a_small_disk(host):
+    """Puts /root and Redis' directory on one file system."""
+    host.sh("""systemctl stop $R-server; mkdir /disk; mount -t tmpfs -o size=200m none /disk
+               cp -a /root /var/lib/$R /disk
+               mount --bind /disk/root /root; mount --bind /disk/$R /var/lib/$R
+               systemctl start $R-server""")
+
+
+def leave_free(host, size):
+    used = shutil.disk_usage(host.path("/disk")).used
+    host.sh(f"mount -o remount,size={used + int(size)} /disk")
+
+
+@needs_hosts
+@pytest.mark.parametrize("product, redis", [("redis", SYNCED), ("valkey", 'save ""\n')],
+                         ids=["redis", "valkey-no files"])
+def test_a_copy_leaves_room_for_a_resynchronisation_or_nothing(make_cluster, product, redis):
+    c, host = start_alone(make_cluster, product, redis)
+    share_a_small_disk(host)
+    data = 10 * MB
+    for n in range(100):
+        call(c, "h1", "SET", f"large{n}", base64.b64encode(os.urandom(data * 3 // 400)).decode())
+    WHERE.quote("`COPIES=/mnt/spare`")
+    host.sh("mkdir -p /mnt/spare")
+    for state in "start", "stop":
+        host.sh(f"systemctl {state} $R-server")
+        before = list_files(host, "/disk")
+        for times in 0.5, 1.5, 2.5:
+            leave_free(host, times * data)
+            host.follows("Keep a copy of the data", says="needs .* free some space", status=1)
+            assert list_files(host, "/disk") == before
+        host.follows("Keep a copy of the data", says="or set COPIES", status=1)
+        copy = keep_copy(host, variables="COPIES=/mnt/spare")
+        assert copy.startswith("/mnt/spare/") and "large99" in read_kept_keys(host, copy)
+
+        for times in range(3, 7):
+            leave_free(host, times * data)
+            if host.follows("Keep a copy of the data", status="0|1").endswith("exit 0"):
+                break
+        assert shutil.disk_usage(host.path("/disk")).free > data
+        host.sh("grep -rq large99 rescue-*; rm -r rescue-*")
+
+    host.sh("systemctl start $R-server; cp /var/lib/$R/dump.rdb backup.rdb")
+    leave_free(host, data / 2)
+    before = list_files(host, "/disk")
+    host.follows("Restore a backup", says="needs .* free some space exit", status=1)
+    host.follows("Take a backup", status=1)
+    leave_free(host, 3 * data)
+    host.follows("Restore a backup", says="svipd", status=1)  # It is not there to be paused.
+    if "appendonly" in redis:
+        call(c, "h1", "FLUSHALL")
+        before = list_files(host, "/disk")
+        leave_free(host, data / 2)
+        host.follows("Undo an accidental FLUSHALL", says="or set COPIES", status=1)
+    assert list_files(host, "/disk") == before
+
+
+@on_hosts
+def test_a_copy_waits_for_a_background_save_and_a_failed_one_is_removed(make_cluster, product):
+    c, host = start_alone(make_cluster, product, "")
+    call(c, "h1", "SAVE")
+    call(c, "h1", "CONFIG", "SET", "rdb-key-save-delay", 300_000_000)
+    call(c, "h1", "BGSAVE")
+    call(c, "h1", "CONFIG", "SET", "rdb-key-save-delay", 0)
+    call(c, "h1", "SET", "during-the-save", "1")
+    with ThreadPoolExecutor() as pool:
+        typing = pool.submit(keep_copy, host)
+        eventually(lambda: typing.done() or "sleep\n" in host.sh("cat /proc/[0-9]*/comm || :"),
+                   "the block waits", every=0.3)
+        host.sh("pid=$(systemctl show -P MainPID $R-server);"
+                "kill -KILL $(cat /proc/$pid/task/$pid/children)")
+        copy = typing.result()
+    assert "during-the-save" in read_kept_keys(host, copy)
+
+    before = list_files(host, "/root/rescue-*")
+    host.sh("chmod a-w /var/lib/$R")
+    host.follows("Keep a copy of the data", says="^ERR", status=1)
+    host.stands_in("cp", '/bin/cp "$@"; false\n')
+    host.follows("Keep a copy of the data", own=WITHOUT_SAVE, status=1)
+    assert list_files(host, "/root/rescue-*") == before
+    host.sh("rm bin/cp")
+    KEEP.quote("change the first line to `save=no`")
+    assert "during-the-save" in read_kept_keys(host, keep_copy(host, own=WITHOUT_SAVE))
+
+    # After SAVE, only the copy has the previous snapshot.
+    host.sh("chmod u+w /var/lib/$R; rm -r rescue-*")
+    host.stands_in(f"{product}-check-rdb", "false\n")
+    host.follows("Keep a copy of the data", says="^OK failed: .* the previous snapshot", status=1)
+    assert host.sh("ls rescue-*").split() == ["dump.rdb", "settings"]
+
+
+@needs_hosts
+def test_a_whole_copy_is_read_with_the_single_file_of_redis_6_2(make_cluster):
+    settings = f"{SYNCED}appendfilename writes.aof\n"
+    c, host = start_alone(make_cluster, "redis", settings, Redis62Host)
+    assert info(c, "h1")["redis_version"].startswith("6.2.")
+    running = keep_copy(host)
+    call(c, "h1", "SET", "since-the-snapshot", "1")
+    host.sh("systemctl stop $R-server; rm /var/lib/$R/dump.rdb")
+    assert b"since-the-snapshot" in export_copy(host, keep_copy(host)).read_bytes()
+    assert "old" in read_kept_keys(host, running)
+
+
+@on_hosts
+def test_a_whole_copy_is_restored_while_a_host_is_off(make_cluster, product):
+    c, h1, h2, h3 = begin(make_cluster, product, SAFE)
+    wait_for_files(h2)
+    call(c, "h2", "SAVE")
+    keys = fill(c, "h1", "since-the-snapshot")
+    eventually(lambda: call(c, "h2", "EXISTS", keys[-1]), "h2 has all writes")
+    h2.sh("systemctl kill -s KILL $R-server; systemctl stop $R-server")
+    copy = keep_copy(h2)
+    KEEP.quote("Do not restore the copy's dump.rdb")
+    assert b"since-the-snapshot" not in h2.path(f"{copy}/dump.rdb").read_bytes()
+    h2.sh("systemctl start $R-server")
+    call(c, "h1", "DEL", *keys)
+    h2.type("svipctl wait-ready 300")
+    h3.switch_off()
+
+    entry = Entry("Restore a backup")
+    entry.quote("While one of three hosts is off, the block restores the backup, but never prints")
+    shutil.copy(export_copy(h2, copy), h1.path("/root/backup.rdb"))
+    said = h1.follows("Restore a backup", own={"wait-ready 300": "wait-ready 20"}, status=1)
+    assert "waiting for the replicas" in said and "restored" not in said
+    eventually(lambda: re.match(f"master .*{c.address('h2')}", entry.type(h1, "$R-cli ROLE")),
+               "the master lists the other replica", every=1)
+    assert served(c, *keys) == "h1"
+    entry.type(h1, "svipctl auto-failover resume")
+    h3.switch_on()
+    h3.type("svipctl wait-ready 300")
+    assert served(c, *keys) == "h1" and call(c, "h3", "EXISTS", *keys) == len(keys)
+
+    # Until the next rewrite, the restored file keeps a name without a number.
+    assert read_kept_keys(h1, keep_copy(h1, own=WITHOUT_SAVE)) >= set(keys)
+    restore(h1, h2.path(f"{copy}/backup.rdb"), "on")
+
+
+@needs_hosts
+def test_a_copy_is_kept_and_read_with_tls(make_cluster, monkeypatch):
+    c, host = start_alone(make_cluster, "redis")
+    Authority(host.path("/etc/redis"), "tls")
+    host.sh("""cd /etc/$R; chown $R tls.*
+               printf '%s\\n' 'port 0' 'tls-port 6379' "tls-cert-file $PWD/tls.crt" \\
+                   "tls-key-file $PWD/tls.key" 'tls-auth-clients no' >>$R.conf
+               systemctl restart $R-server""")
+    host.follows("Keep a copy of the data", says="Redis does not answer", status=1)
+
+    usual = "$R-cli --tls --cacert /etc/redis/tls.crt"
+    assert "Add none to a `$R-cli` that has the option `-s`" in PAGES["RUNBOOK.md"]
+    monkeypatch.setattr("procedures.PREAMBLE", PREAMBLE.replace("$R-cli", usual))
+    copy = keep_copy(host, own={"$R-cli": usual})
+    assert "old" in read_kept_keys(host, copy)
