@@ -65,9 +65,9 @@ def break_replication(c, node):
     call(c, node, "CLIENT", "KILL", "TYPE", "master")
 
 
-def mend_replication(c, node):
+def mend_replication(c, node, password=""):
     call(c, node, "CONFIG", "SET", "masteruser", "")
-    call(c, node, "CONFIG", "SET", "masterauth", "")
+    call(c, node, "CONFIG", "SET", "masterauth", password)
 
 
 def priority(c, node):

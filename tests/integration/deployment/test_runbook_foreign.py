@@ -2,7 +2,7 @@
 """The entry "A foreign Redis has joined" of doc/RUNBOOK.md, for each role of that Redis."""
 
 import pytest
-from automatic import break_replication, call, info
+from automatic import break_replication, call, info, mend_replication
 from cluster import SENTINEL_PORT
 from netns import eventually
 from procedures import begin, fill, needs_hosts, on_hosts, read_section, served, whole_again
@@ -130,8 +130,7 @@ def test_only_a_replica_has_escaped_the_foreign_master_while_a_host_is_off(make_
     FOREIGN.quote("unless only another host still has the data")
     kept, lost = take_the_master_back(c, h2, h1)
     assert kept > len(keys) and lost == 0 and served(c, *keys) == "h2"
-    for setting, value in ("masteruser", ""), ("masterauth", REDIS_PASSWORD):
-        call(c, "h2", "CONFIG", "SET", setting, value)
+    mend_replication(c, "h2", REDIS_PASSWORD)
     call(c, "h2", "CONFIG", "REWRITE")
     FOREIGN.quote("(#bring-back-a-host-that-was-off)")
     assert bring_back(c, hosts, h3, h2, slowly=True) >= set(newest)

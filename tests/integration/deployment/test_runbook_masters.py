@@ -4,7 +4,7 @@
 import re
 
 import pytest
-from automatic import break_replication, call, info
+from automatic import break_replication, call, info, mend_replication
 from netns import eventually
 from procedures import SAFE, begin, fill, needs_hosts, on_hosts, served, whole_again
 from runbook import REPLICAOF, Entry, bring_back, read_kept_keys
@@ -179,8 +179,7 @@ def make_replicas_of_each_other(c, master, other, boots):
             print(f"\nreplicaof {c.address(master.name)} 6379", file=conf)
         other.switch_on()
     for host in running:
-        for setting, value in ("masteruser", ""), ("masterauth", REDIS_PASSWORD):
-            call(c, host.name, "CONFIG", "SET", setting, value)
+        mend_replication(c, host.name, REDIS_PASSWORD)
         call(c, host.name, "CONFIG", "REWRITE")
         host.sh("systemctl start $R-sentinel")
 
