@@ -78,16 +78,21 @@ def check_new_member(new: Host) -> None:
     new.follows("Replace a host", 5, says=rf"{new.host.ip4} - replica \S+ s {sentinel} \S+ yes")
 
 
+def reset_sentinels(hosts: Sequence[Host]) -> None:
+    """Follows "Reset the Sentinels" on these hosts."""
+    list_masters = "sentinel_cli -e SENTINEL MASTERS"
+    for host in hosts:
+        eventually(lambda: "failover_in_progress" not in host.type(list_masters, says="flags"),
+                   f"the Sentinel on {host.name} has ended its failover", patience=200, every=1)
+    for host in hosts:
+        host.follows("Reset the Sentinels")
+
+
 def forget_address(master: Host, address: str, sentinels: Sequence[Host]) -> None:
-    """Waits until the master has dropped a replica, and follows "Reset the Sentinels"."""
+    """Waits until the master has dropped a replica, and then resets these Sentinels."""
     eventually(lambda: address not in master.type("$R-cli ROLE"),
                f"the master has dropped {address}", patience=90, every=5)
-    for host in sentinels:
-        eventually(
-            lambda: "failover_in_progress" not in host.type("sentinel_cli -e SENTINEL MASTERS"),
-            "the failover has ended", patience=200, every=3)
-    for host in sentinels:
-        host.follows("Reset the Sentinels")
+    reset_sentinels(sentinels)
 
 
 def sort_holder_first(c: Cluster, hosts: Sequence[Host]) -> list[Host]:

@@ -6,8 +6,9 @@ from automatic import break_replication, call, info, mend_replication
 from cluster import SENTINEL_PORT
 from netns import eventually
 from procedures import begin, fill, needs_hosts, on_hosts, read_section, served, whole_again
-from runbook import Entry, bring_back, export_copy, read_kept_keys, restore
+from runbook import REPLICAOF, Entry, bring_back, export_copy, read_kept_keys, restore
 from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, write
+from upkeep import reset_sentinels
 
 FOREIGN = Entry("A foreign Redis has joined")
 
@@ -65,19 +66,14 @@ def take_the_master_back(c, master, *replicas):
     for _ in range(2):
         master.type("$R-cli -e REPLICAOF NO ONE && $R-cli -e CONFIG REWRITE")
         for host in replicas:
-            host.type("$R-cli -e REPLICAOF 10.0.0.12 6379 && $R-cli -e CONFIG REWRITE", own=own)
+            host.type(REPLICAOF, own=own)
     for host in hosts:
         host.follows("Point the Sentinels at the master", own=own)
     return sizes
 
 
 def forget_staging(c, hosts):
-    list_masters = "sentinel_cli -e SENTINEL MASTERS"
-    for host in hosts:
-        eventually(lambda: "failover_in_progress" not in host.type(list_masters, says="flags"),
-                   f"the Sentinel on {host.name} has ended its failover", every=1)
-    for host in hosts:
-        host.follows("Reset the Sentinels")
+    reset_sentinels(hosts)
     assert [(view["replicas"], view["sentinels"]) for view in c.views().values()] == [(2, 3)] * 3
 
 
