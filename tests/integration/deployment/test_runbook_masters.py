@@ -21,14 +21,21 @@ def overwrite_sentinel_conf(c, host, master):
     conf.write_text(re.sub(r"(sentinel monitor mymaster) \S+", rf"\1 {c.address(master)}", text))
 
 
-def stop_waiting_for_absent_host(c, host):
+def stop_waiting_for_absent_host(c, master):
+    """Runs the `next:` line if the VIP stays down because of a new id, while a host is off."""
     POINT.quote("`svipctl status` says `has a new id`")
-    host.reports("^! [^!]*has a new id[^!]*--absent-ok")
-    host.sh(re.search(r"svipctl config apply .*", c.status(host.name)["problems"][0]["next"])[0])
+
+    def has_new_id():
+        status = " ".join(c.svipctl(master.name, "status").stdout.split())
+        return re.match("! [^!]*has a new id[^!]*--absent-ok", status)
+    eventually(lambda: c.holders() == {master.name} or has_new_id(), c.describe, patience=70,
+               every=0.5)
+    if has_new_id():
+        advice = c.status(master.name)["problems"][0]["next"]
+        master.sh(re.search(r"svipctl config apply .*", advice)[0])
 
 
-def point_the_sentinels(c, up, keys, down=None, svipd_runs=True, several=True,
-                        has_new_ids=False):
+def point_the_sentinels(c, up, keys, down=None, svipd_runs=True, several=True):
     """Follows the entry. Redis does not run on the host `down`.
     Returns the chosen host, and the copy of each host that needs one."""
     running = [host for host in up if host is not down]
@@ -55,7 +62,7 @@ def point_the_sentinels(c, up, keys, down=None, svipd_runs=True, several=True,
     if not svipd_runs:
         for host in up:
             host.sh("systemctl start svipd")
-    if has_new_ids:
+    if len(up) < len(c.nodes):
         stop_waiting_for_absent_host(c, real)
     assert served(c, *keys) == real.name
     if down:
@@ -147,7 +154,7 @@ def test_one_master_runs_and_the_sentinels_name_a_former_one(make_cluster, produ
         assert list(copies) == [h1], "the connected replica needs no copy"
         kept = read_kept_keys(h1, copies[h1])
     else:
-        real, _ = point_the_sentinels(c, up, keys, several=False, has_new_ids=True)
+        real, _ = point_the_sentinels(c, up, keys, several=False)
         kept = bring_back(c, hosts, h1, real, slowly=True)
     assert kept >= set(stray)
     whole_again(c, hosts, keys)
