@@ -261,6 +261,25 @@ def test_a_copy_leaves_room_for_a_resynchronisation_or_nothing(make_cluster, pro
     assert list_files(host, "/disk") == before
 
 
+@needs_hosts
+def test_the_snapshot_for_a_copy_on_another_disk_leaves_room_for_a_resynchronisation(make_cluster):
+    """Without save points, the previous snapshot is small, so SAVE takes room for good."""
+    c, host = start_alone(make_cluster, "redis", SYNCED + 'save ""\n')
+    call(c, "h1", "SAVE")
+    share_a_small_disk(host)
+    data = 10 * MB
+    for n in range(100):
+        call(c, "h1", "SET", f"large{n}", base64.b64encode(os.urandom(data * 3 // 400)).decode())
+    host.sh("mkdir -p /mnt/spare")
+    elsewhere = {"variables": "COPIES=/mnt/spare"}
+    leave_free(host, 1.5 * data)
+    host.follows("Keep a copy of the data", status="0|1", **elsewhere)
+    assert shutil.disk_usage(host.path("/disk")).free > data
+    leave_free(host, 3 * data)
+    assert "large99" in read_kept_keys(host, keep_copy(host, **elsewhere))
+    assert shutil.disk_usage(host.path("/disk")).free > data
+
+
 @on_hosts
 def test_a_copy_waits_for_a_background_save_and_a_failed_one_is_removed(make_cluster, product):
     c, host = start_alone(make_cluster, product, "")
