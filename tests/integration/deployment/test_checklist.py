@@ -2,11 +2,14 @@
 """What the checklist in doc/OPERATE.md says about clocks, max-data-loss and the gateway."""
 
 import re
+import shutil
 import time
 
+import netns
 import pytest
 from automatic import break_replication
 from cluster import REPO
+from diagnoses import flat
 from netns import eventually, ip, now
 from procedures import CONF, Host, begin, read_section
 from servers import needs_systemd, write
@@ -57,6 +60,30 @@ def test_a_holder_without_a_default_route_hands_over_to_a_host_that_has_one(make
         host.type("svipctl wait-ready 300")
     restart_cluster(c, hosts)
     check_failover(c, hosts, writer)
+
+
+@pytest.mark.soak
+@pytest.mark.root
+@needs_systemd
+def test_the_script_checks_only_the_route_under_the_packaged_unit(make_cluster):
+    assert "packaged systemd unit, where it checks only that the host has a default" in CHECKLIST
+    assert "packaged systemd unit" in (REPO / "etc/track-gateway").read_text()
+    line, = re.findall("`(track-script = .*?)`", CHECKLIST)
+    c, h1, *_ = begin(make_cluster, "redis", GUIDE, kind=RoutedHost)
+    netns.run(h1.host.ns, "sysctl", "-qw", "net.ipv4.ping_group_range=0 65535")
+    ip("route replace default via 10.77.0.250", ns=h1.host.ns)  # Nobody has that address.
+    # As on Debian 13, this ping has no file capability.
+    shutil.copyfile(shutil.which("ping"), h1.path("/run/ping"))
+    h1.sh("chmod 755 /run/ping; mount --bind /run/ping /usr/bin/ping; systemctl restart svipd")
+    unprivileged = "setpriv --reuid nobody --regid nogroup --clear-groups --no-new-privs"
+    assert "no answer from gateway" in h1.sh(f"{unprivileged} /usr/libexec/svipd/track-gateway || :")
+
+    h1.type("svipctl wait-ready 300")
+    h1.sh(f"sed '/^vip /i {line}' {CONF} >new.conf")
+    h1.type("svipctl config apply new.conf")
+    eventually(lambda: "eth0; cannot run ping" in flat(h1.sh("svipctl status mymaster")),
+               lambda: h1.sh("svipctl status mymaster"), every=0.5)
+    assert c.holders() == {"h1"} and c.epoch() == 0
 
 
 @pytest.mark.soak
