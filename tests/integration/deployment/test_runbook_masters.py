@@ -6,12 +6,13 @@ import re
 import pytest
 from automatic import break_replication, call, info, mend_replication
 from netns import eventually
-from procedures import SAFE, begin, fill, needs_hosts, on_hosts, served, whole_again
+from procedures import SAFE, begin, fill, needs_hosts, on_hosts, read_section, served, whole_again
 from runbook import REPLICAOF, Entry, bring_back, read_kept_keys
 from servers import REDIS_PASSWORD
 
 POINT = Entry("Point the Sentinels at the master")
 NO_MASTER = Entry("No Redis is a master")
+TABLE = Entry("What svipctl status says")
 SYNCED = "appendonly yes\nappendfsync always\n"
 
 
@@ -33,6 +34,16 @@ def stop_waiting_for_absent_host(c, master):
     if has_new_id():
         advice = c.status(master.name)["problems"][0]["next"]
         master.sh(re.search(r"svipctl config apply .*", advice)[0])
+
+
+def look_up(host, words):
+    """Follows "Start here" for a problem whose advice would overwrite this host's Redis.
+    Returns the problem's row in the first table."""
+    host.reports(f"{words}[^!]*next: [^!]*REPLICAOF")
+    Entry("Start here").quote("if that line has `REPLICAOF`")
+    row, = (row for row in read_section(TABLE.heading).splitlines()
+            if f"`{words}`" in row.partition(" | ")[0])
+    return row
 
 
 def point_the_sentinels(c, up, keys, down=None, svipd_runs=True, several=True):
@@ -121,6 +132,12 @@ def test_the_last_holder_is_a_stale_master(make_cluster, svipd):
     if svipd == "stopped":  # as for "Add the VIP by hand"
         for host in reversed(hosts):
             host.sh("systemctl stop svipd")
+    else:
+        for host in others:
+            is_master = TABLE.type(host, "$R-cli ROLE").startswith("master")
+            words = "is not a replica of the master" if is_master else "the local Redis follows"
+            assert re.search("If several hosts answer `master`, do not paste .*#point-the-sentinels",
+                             look_up(host, words))
 
     real, copies = point_the_sentinels(c, hosts, keys, svipd_runs=svipd == "runs")
     assert real is not h1 and "stray" in read_kept_keys(h1, copies[h1])
@@ -158,6 +175,28 @@ def test_one_master_runs_and_the_sentinels_name_a_former_one(make_cluster, produ
         kept = bring_back(c, hosts, h1, real, slowly=True)
     assert kept >= set(stray)
     whole_again(c, hosts, keys)
+
+
+@needs_hosts
+def test_a_replica_follows_a_dead_host_and_has_writes_that_the_only_master_lacks(make_cluster):
+    c, *hosts = begin(make_cluster, "redis", redis=SYNCED, extra=["h4"])
+    h3 = hosts[2]
+    call(c, "h3", "REPLICAOF", "NO", "ONE")
+    stray = fill(c, "h3", "stray")
+    call(c, "h3", "REPLICAOF", c.address("h4"), 6379)
+    assert "Otherwise [keep a copy of the data]" in look_up(h3, "the local Redis follows")
+    assert [TABLE.type(host, "$R-cli ROLE").split()[0] for host in hosts].count("master") == 1
+
+    copy = TABLE.keep_copy(h3)
+    advice, = (problem["next"] for problem in c.status("h3")["problems"]
+               if "the local Redis follows" in problem["text"])
+    commands = re.findall(r"redis-cli .*? (?:REPLICAOF \S+ 6379|CONFIG REWRITE)", advice)
+    assert len(commands) == 2
+    for command in commands:
+        assert "OK" in h3.sh(f"echo {REDIS_PASSWORD} | {command}")
+    eventually(lambda: not call(c, "h3", "EXISTS", *stray), "h3 has copied the master", patience=60)
+    assert read_kept_keys(h3, copy) >= set(stray)
+    whole_again(c, hosts, ["old"])
 
 
 def name_its_own_redis(c, host):
