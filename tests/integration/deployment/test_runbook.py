@@ -335,8 +335,7 @@ def test_a_playbook_overwrites_sentinel_conf(make_cluster, product):
                     "systemctl start $R-sentinel")
         hosts[1].reports(f"^! [^!]*{message}[^!]*Point the Sentinels at the master[^!]*the real master, 10.77.0.12")
         assert ["master" in host.type("$R-cli ROLE") for host in hosts] == [False, True, False]
-        for host in hosts[0], hosts[2]:
-            Entry("Point the Sentinels at the master").keep_copy(host)
+        Entry("Point the Sentinels at the master").keep_copies([hosts[0], hosts[2]], hosts[1])
         for host in hosts:
             host.type("systemctl stop $R-sentinel")
         for host in hosts[0], hosts[2]:
