@@ -16,7 +16,7 @@ replace_local()
 	    lib/sysusers.d/svipd.conf lib/tmpfiles.d/svipd.conf libexec/svipd/stop-or-leave \
 	    share/man/man8/svipd.8 share/man/man8/svipctl.8 share/man/man5/svipd.conf.5 share/doc/svipd \
 	    share/bash-completion/completions/svipd share/bash-completion/completions/svipctl \
-	    share/zsh/site-functions/_svipctl; do
+	    share/zsh/site-functions/_svipctl share/svipd; do
 		rm -rf "/usr/local/${file:?}"
 	done
 	rm -f /usr/local/lib/systemd/system/*.service.d/svipd-stop.conf

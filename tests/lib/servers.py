@@ -101,7 +101,8 @@ class Server(Machine):
         unit = (Path(program("svipd")).parent / "etc/svipd.service").read_text()
         prefix = self.usr / re.search("ExecStart=/usr/(.*)sbin/svipd", unit)[1]
         for name, source in (("sbin/svipd", program("svipd")), ("sbin/svipctl", program("svipctl")),
-                             ("libexec/svipd/stop-or-leave", REPO / "etc/stop-or-leave")):
+                             ("libexec/svipd/stop-or-leave", REPO / "etc/stop-or-leave"),
+                             ("share/svipd/redis-files.sh", REPO / "etc/redis-files.sh")):
             (prefix / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(source, prefix / name)
         add_missing_libraries(self.system, self.usr)

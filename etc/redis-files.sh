@@ -1,0 +1,178 @@
+# shellcheck shell=bash disable=SC2034,SC2154 # the manual's blocks set and use these variables
+# SPDX-License-Identifier: BSD-2-Clause
+# Finds the files of this host's Redis, for the blocks in RUNBOOK.md and OPERATE.md that copy, move or
+# replace them. It must not change a file of Redis, and must fail unless it is sure which they are.
+#
+# The function find_files, in the first block of those pages, reads this file with "set -eu" in force.
+#
+# Given:  R       "redis" or "valkey"
+#         live    the answer or the error of CONFIG GET '*'
+#         UNIT    optional: the systemd unit that starts Redis
+#         COPIES  optional: the directory for copies
+#
+# Afterwards, the shell is in Redis' directory. It has the functions below, and these variables:
+#         unit, copies  UNIT and COPIES, or their defaults
+#         dir, dbfilename, appendonly, appendfilename, appenddirname  Redis' settings
+#         rdb, aof      patterns for the snapshot and the append-only files; use them without quotes
+
+# ---- finding the files ----
+
+# Reads lines of redis.conf from the standard input, and sets the variables for Redis' settings.
+# It adds to $settings the lines that another Redis needs to load the files.
+read_conf()
+{
+	local key value file
+	while read -r key value || [[ $key ]]; do
+		key=${key,,}
+		case $key in
+		dbfilename | append* | databases | loadmodule) settings+="$key $value"$'\n' ;;
+		esac
+		value=${value//[\"\'$'\r']/}
+		case $key in
+		dir | dbfilename | appendonly | appendfilename | appenddirname)
+			printf -v "$key" %s "$value"
+			;;
+		include)
+			for file in $value; do
+				# A pattern that matches no file stays as it is.
+				[[ $file == *'*'* ]] || read_conf <"$file"
+			done
+			;;
+		esac
+	done
+}
+
+# Prints the unit's command line as lines of redis.conf: an include of its file, and then each option.
+# Prints nothing if the unit does not start Redis directly.
+print_unit_conf()
+{
+	systemctl show --value -p ExecStart "$unit" |
+	    sed -nE 's/ --/\n/g; s|.*argv\S+-server (/[^;]*) ;.*|include \1|p'
+}
+
+# Prints those settings of the running Redis that name its files, as lines of redis.conf.
+print_live_conf()
+{
+	sed -nE '/^(dir|dbfilename|append\w+)$/{N; s/\n/ /p}' <<<"$live"
+}
+
+print_file_settings()
+{
+	echo "$dir $dbfilename ${appendonly,,} $appendfilename $appenddirname"
+}
+
+# A stopped unit may be a leftover with old files. So it must be enabled, and the only one for Redis.
+is_obvious_unit()
+{
+	local count
+	count=$(systemctl show --all -p ExecStart '*.service' | grep -v sentinel | grep -c "argv\S*$R-server ")
+	[[ $(systemctl show --value -p WantedBy "$unit") && $count -le 1 ]]
+}
+
+# Succeeds if the unit's state fits the Redis that has answered, or has not.
+is_unit_of_this_redis()
+{
+	case $(systemctl is-active "$unit") in
+	inactive | failed) [[ $live == *'Connection refused'* ]] && { [[ ${UNIT-} ]] || is_obvious_unit; } ;;
+	active) [[ $live != *'Connection refused'* ]] ;;
+	esac
+}
+
+# Succeeds unless the unit's process works in another directory, which shows even if Redis hangs.
+# A process that is only starting may not have entered its directory yet.
+is_process_here()
+{
+	local cwd
+	cwd=/proc/$(systemctl show --value -p MainPID "$unit")/cwd
+	[[ $(systemctl is-active "$unit") == activating || ! -e $cwd || . -ef $cwd ]]
+}
+
+enter_directory()
+{
+	local unit_conf saved
+	unit=${UNIT:-$R-server} copies=${COPIES:-/root} settings=''
+	dir='' dbfilename=dump.rdb appendonly=no appendfilename=appendonly.aof appenddirname=appendonlydir
+
+	unit_conf=$(print_unit_conf)
+	if [[ ! $unit_conf ]] || ! is_unit_of_this_redis; then
+		echo "cannot tell that $unit starts this Redis: set UNIT to the systemd unit that does"
+		return 1
+	fi
+
+	read_conf <<<"$unit_conf"
+	if [[ $dir != /* ]] || ! cd -P "$dir"; then
+		echo "'$dir' is no absolute path of a directory: correct dir in the $R.conf of $unit"
+		return 1
+	fi
+	dir=$PWD
+
+	saved=$(print_file_settings)
+	settings='' read_conf <<<"$(print_live_conf)"
+	if [[ $(print_file_settings) != "$saved" ]] || ! is_process_here; then
+		echo "Redis runs with other settings than the $R.conf of $unit has ($saved):" \
+		    "save them with CONFIG REWRITE, or correct that file"
+		return 1
+	fi
+
+	# A blank would split the pattern. Redis 6.2 has a single append-only file, and no directory.
+	rdb=${dbfilename// /?}
+	aof=${appenddirname// /?}/${appendfilename// /?}
+	aof="${appendfilename// /?} $aof $aof.*"
+}
+
+# ---- copying and moving them ----
+
+# size_of FILE...: prints the bytes in those of the files that exist.
+size_of()
+{
+	du -cbL "$@" 2>/dev/null | tail -1 | cut -f1
+}
+
+# need_room DIRECTORY BYTES: fails unless more than so many bytes are free there.
+need_room()
+{
+	local free advice='free some space'
+	free=$(df -B1 --output=avail "$1" | grep -Eo '[0-9]+')
+	((free <= $2)) || return 0
+	[[ $1 != "$copies" ]] || advice+=', or set COPIES to a directory on another disk'
+	echo "$1 has $((free >> 20)) MB free, but needs $((($2 >> 20) + 1)) MB: $advice"
+	return 1
+}
+
+# copy_files NAME FILE...: copies those of the files that exist into a new directory, and names that
+# in $copy. The file "settings" there lets another Redis load them. A copy that fails is removed.
+# shellcheck disable=SC2086 # $rdb and $aof are patterns
+copy_files()
+{
+	local name=$1 file all snapshot data
+	shift
+	all=$(size_of "$@")
+	snapshot=$(size_of $rdb)
+	# A resynchronisation writes the data twice: as a snapshot, and as a new append-only file.
+	data=$((all - snapshot > snapshot ? all - snapshot : snapshot))
+	need_room "$copies" $((all + 2 * data))
+
+	copy=$(mktemp -d "$copies/$name-$(date +%F)-XXXX")
+	trap 'rm -r "$copy"' EXIT
+	for file; do
+		[[ ! -e $file ]] || cp --parents --preserve=timestamps "$file" "$copy"
+	done
+	echo "$settings" >"$copy/settings"
+	# With "appendonly yes" but no such file, Redis would start empty, and ignore the snapshot.
+	[[ $(cd "$copy" && size_of $aof) != 0 ]] || echo appendonly no >>"$copy/settings"
+	trap - EXIT
+}
+
+# move_files DIRECTORY FILE...: moves those of the files that exist, with their relative paths.
+move_files()
+{
+	local to=$1 file
+	shift
+	for file; do
+		[[ -e $file ]] || continue
+		mkdir -p "$to/$(dirname "$file")"
+		mv "$file" "$to/$file"
+	done
+}
+
+enter_directory
