@@ -14,6 +14,7 @@
 #         unit, copies  UNIT and COPIES, or their defaults
 #         dir, dbfilename, appendonly, appendfilename, appenddirname  Redis' settings
 #         rdb, aof      patterns for the snapshot and the append-only files; use them without quotes
+#         same_disk     1 if the copies take their room from Redis' disk, and otherwise 0
 
 # ---- finding the files ----
 
@@ -69,12 +70,11 @@ is_obvious_unit()
 	[[ $(systemctl show --value -p WantedBy "$unit") && $count -le 1 ]]
 }
 
-# Succeeds if the unit's state fits the Redis that has answered, or has not.
+# Fails for a stopped unit if some Redis answers all the same, or if another unit may be meant.
 is_unit_of_this_redis()
 {
 	case $(systemctl is-active "$unit") in
 	inactive | failed) [[ $live == *'Connection refused'* ]] && { [[ ${UNIT-} ]] || is_obvious_unit; } ;;
-	active) [[ $live != *'Connection refused'* ]] ;;
 	esac
 }
 
@@ -87,6 +87,12 @@ is_process_here()
 	[[ $(systemctl is-active "$unit") == activating || ! -e $cwd || . -ef $cwd ]]
 }
 
+# Prints the storage of a directory. Subvolumes of btrfs share their device, and datasets of ZFS their pool.
+print_disk()
+{
+	df --output=source "$1" | sed -E '1d; s|^([^/]+)/.*|\1|'
+}
+
 enter_directory()
 {
 	local unit_conf saved
@@ -96,6 +102,11 @@ enter_directory()
 	unit_conf=$(print_unit_conf)
 	if [[ ! $unit_conf ]] || ! is_unit_of_this_redis; then
 		echo "cannot tell that $unit starts this Redis: set UNIT to the systemd unit that does"
+		return 1
+	fi
+	if [[ $live == *'Connection refused'* ]] && systemctl -q is-active "$unit"; then
+		echo "cannot tell that $unit starts this Redis, because it runs, but $R-cli cannot connect:" \
+		    "add its -p or -h to each $R-cli, also in the first block, or set UNIT if you mean another Redis"
 		return 1
 	fi
 
@@ -118,6 +129,16 @@ enter_directory()
 	rdb=${dbfilename// /?}
 	aof=${appenddirname// /?}/${appendfilename// /?}
 	aof="${appendfilename// /?} $aof $aof.*"
+	same_disk=0
+	[[ $(print_disk "$dir") != "$(print_disk "$copies")" ]] || same_disk=1
+	found_at=$(date +%s)
+}
+
+# Succeeds if the snapshot has been written since the files were found. That shows a wrong dbfilename
+# even if Redis refuses CONFIG GET. The clock for files can be a moment behind.
+is_snapshot_new()
+{
+	[[ -e $dbfilename ]] && (($(stat -Lc %Y "$dbfilename") >= found_at - 1))
 }
 
 # ---- copying and moving them ----
@@ -150,7 +171,7 @@ copy_files()
 	snapshot=$(size_of $rdb)
 	# A resynchronisation writes the data twice: as a snapshot, and as a new append-only file.
 	data=$((all - snapshot > snapshot ? all - snapshot : snapshot))
-	need_room "$copies" $((all + 2 * data))
+	need_room "$copies" $((all + same_disk * 2 * data))
 
 	copy=$(mktemp -d "$copies/$name-$(date +%F)-XXXX")
 	trap 'rm -r "$copy"' EXIT

@@ -137,7 +137,7 @@ read() { pretend read "$@" && declare -g "${@: -1}=typed"; }
 [() { pretend [ "$@"; }
 date() { :; }
 size_of() { builtin echo 1; }
-unit=redis-server dir=/data copies=/root copy=/copy rdb=dump.rdb aof=appendonly.aof done=1
+unit=redis-server dir=/data copies=/root copy=/copy rdb=dump.rdb aof=appendonly.aof done=1 same_disk=1
 dbfilename=$rdb appendonly=yes appendfilename=$aof appenddirname=appendonlydir
 """
 # These change nothing, or remove only what the block has begun to write, so they may follow a failure.

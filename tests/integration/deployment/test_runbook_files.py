@@ -280,6 +280,59 @@ def test_the_snapshot_for_a_copy_on_another_disk_leaves_room_for_a_resynchronisa
     assert shutil.disk_usage(host.path("/disk")).free > data
 
 
+@needs_hosts
+def test_a_small_disk_beside_that_of_redis_needs_room_only_for_the_copy(make_cluster):
+    c, host = start_alone(make_cluster, "redis", SYNCED + 'save ""\n')
+    data = 10 * MB
+    for n in range(100):
+        call(c, "h1", "SET", f"large{n}", base64.b64encode(os.urandom(data * 3 // 400)).decode())
+    host.sh(f"systemctl stop $R-server; mkdir -p /mnt/small; mount -t tmpfs -o size={2 * data} small /mnt/small")
+    assert "large99" in read_kept_keys(host, keep_copy(host, variables="COPIES=/mnt/small"))
+
+
+@needs_hosts
+def test_a_redis_on_a_full_disk_is_copied_elsewhere_by_its_append_only_file(make_cluster):
+    c, host = start_alone(make_cluster, "redis")
+    share_a_small_disk(host)
+    call(c, "h1", "SET", "new", "1")
+    host.sh("mkdir -p /mnt/spare")
+    leave_free(host, MB / 2)
+    host.follows("Keep a copy of the data", says="needs .* free some space exit", status=1, variables="COPIES=/mnt/spare")
+    KEEP.quote("Redis has an append-only file, use `save=no` as below")
+    assert "new" in read_kept_keys(host, keep_copy(host, own=WITHOUT_SAVE, variables="COPIES=/mnt/spare"))
+
+
+@needs_hosts
+def test_a_copy_stops_if_redis_hides_its_settings_and_saves_elsewhere(make_cluster):
+    c, host = start_alone(make_cluster, "redis", "")
+    call(c, "h1", "SAVE")
+    call(c, "h1", "ACL", "SETUSER", "default", "-config")
+    host.sh(f"rm -r {keep_copy(host)}")
+    host.sh("cd /var/lib/$R; cp dump.rdb stale.rdb; touch -d yesterday stale.rdb; echo dbfilename stale.rdb >>/etc/$R/$R.conf")
+    host.follows("Keep a copy of the data", says="saved to another file", status=1)
+    assert not list(host.path("/root").glob("rescue-*"))
+
+
+@needs_hosts
+def test_a_copy_says_if_the_client_needs_another_port(make_cluster, monkeypatch):
+    c, host = start_alone(make_cluster, "redis")
+    host.sh("echo port 6400 >>/etc/$R/$R.conf; systemctl restart $R-server")
+    host.follows("Keep a copy of the data", says="cannot connect: add its -p", status=1)
+    monkeypatch.setattr("procedures.PREAMBLE", PREAMBLE.replace("$R-cli", "$R-cli -p 6400"))
+    assert "old" in read_kept_keys(host, keep_copy(host, own={"$R-cli": "$R-cli -p 6400"}))
+
+
+@on_hosts
+def test_a_copy_of_the_whole_directory_is_read_with_its_append_only_file(make_cluster, product):
+    """That is what the manual of 1.6.0 has made."""
+    c, host = start_alone(make_cluster, product)
+    call(c, "h1", "SAVE")
+    call(c, "h1", "SET", "after-the-snapshot", "1")
+    host.sh("cp -a /var/lib/$R /root/by-hand")
+    host.type("grep -iE '^(append|dbfilename|databases|loadmodule)' /etc/$R/$R.conf >$copy/settings", variables="copy=/root/by-hand")
+    assert read_kept_keys(host, "/root/by-hand") == {"old", "after-the-snapshot"}
+
+
 @on_hosts
 def test_a_copy_waits_for_a_background_save_and_a_failed_one_is_removed(make_cluster, product):
     c, host = start_alone(make_cluster, product, "")
