@@ -95,7 +95,7 @@ class Setup:
         directory mounted, and reaches only the cluster's nodes."""
         step = re.search(r"^svipd -t.*?^done\)", done.stdout, re.S | re.M)[0]
         return self.run_script(f"""
-            svipd() {{ {program("svipd")} "$@" >/dev/null; }}
+            svipd() {{ {shlex.quote(program("svipd"))} "$@" >/dev/null; }}
             ssh() {{
                 case $1 in {"|".join(map(self.c.address, self.c.nodes))}) ;; *) return 255 ;; esac
                 mkdir -p {self.c.dir}/$1
