@@ -150,7 +150,7 @@ def test_no_block_takes_leftovers_for_the_files_of_another_unit(make_cluster, pr
     host.sh("echo port 6380 >>/etc/$R/$R.conf; rm -r /var/lib/$R/*; systemctl start $R-server")
     host.follows("Restore a backup", **options)  # That unit now runs another Redis.
 
-    WHERE.quote("through a script or a container, these blocks always stop")
+    WHERE.quote("through a script or a container, or the host has no systemd, these blocks always stop")
     host.sh("sed -i 's|^ExecStart=|&/usr/bin/env |' /etc/systemd/system/store.service;"
             "systemctl daemon-reload")
     host.follows("Keep a copy of the data", says="^cannot tell that store", status=1, **OWN_UNIT)
