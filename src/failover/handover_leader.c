@@ -103,7 +103,7 @@ handover_choose_leader(struct handover *h, const struct handover_facts *f, struc
 	struct substitutes substitutes;
 	int fastest;
 
-	/* 1. All nodes must ask the same Sentinel for a dead master. Steering also keeps its own. */
+	/* 1. All nodes must ask the same Sentinel for a dead master. Steering must end first. */
 	if (handover_is_dead(h) || p->plan.verdict != PLAN_GO)
 		return s;
 
