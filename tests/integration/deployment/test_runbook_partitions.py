@@ -20,11 +20,13 @@ PENDING = Entry("A failover is pending")
 TWO_HOLDERS = Entry("SvipdTwoHolders")
 
 
-def freeze_the_leader(c, h1, event):
+def freeze_the_leader(c, h1, h3, event):
     """Moves the master to h2, and begins a handover back to h1. svipd asks the Sentinel there,
-    which is frozen at this event. Returns its process id, and the running svipctl."""
+    because h3 has no svipd just then. That Sentinel is frozen at this event. Returns its process
+    id, and the running svipctl."""
     h1.sh(f"svipctl handover --to {c.address('h2')} && svipctl wait-ready")
     eventually(lambda: all(view["flags"] == ["master"] for view in c.views().values()), c.views)
+    h3.sh("systemctl stop svipd")
     pid = int(next(h1.group.rglob("*-sentinel.service/cgroup.procs")).read_text())
     with c.redis("h1", SENTINEL_PORT) as sentinel:
         sentinel.call("SUBSCRIBE", event)
@@ -32,12 +34,13 @@ def freeze_the_leader(c, h1, event):
         handover = c.begin_svipctl("h2", "handover", "--to", c.address("h1"))
         sentinel.read()
         os.kill(pid, signal.SIGSTOP)
+    h3.sh("systemctl start --no-block svipd")
     return pid, handover
 
 
-def cut_off_the_leader(c, h1, h2):
+def cut_off_the_leader(c, h1, h2, h3):
     """The Sentinel on h1 promotes its own Redis, and cannot tell the others. h2 resumes writes."""
-    pid, handover = freeze_the_leader(c, h1, "+selected-slave")
+    pid, handover = freeze_the_leader(c, h1, h3, "+selected-slave")
     c.isolate("h1")
     os.kill(pid, signal.SIGCONT)
     handover.communicate(timeout=90)
@@ -67,7 +70,7 @@ def bring_the_leader_back(hosts, holder, repair):
 def test_a_silent_leader_completes_its_failover(make_cluster, product):
     c, *hosts = begin(make_cluster, product, redis=SAFE)
     h1, h2, _ = hosts
-    cut_off_the_leader(c, h1, h2)
+    cut_off_the_leader(c, *hosts)
     for alert in "SvipdHostDown", "SvipdSentinelDown":
         Entry(alert).quote("says `may still move the master`, follow [A failover is pending]")
     keys = fill(c, "h2", "at-risk")
@@ -80,9 +83,9 @@ def test_a_silent_leader_completes_its_failover(make_cluster, product):
 def test_a_silent_leader_has_promoted_nobody(make_cluster):
     """The operator begins while writes are still paused."""
     c, *hosts = begin(make_cluster, "redis", redis=SAFE)
-    h1, h2, _ = hosts
+    h1, h2, h3 = hosts
     keys = fill(c, "h1", "before")
-    _, handover = freeze_the_leader(c, h1, "+try-failover")
+    _, handover = freeze_the_leader(c, h1, h3, "+try-failover")
     h1.switch_off()
     h2.reports("svipd has paused writes")
 
@@ -95,7 +98,7 @@ def test_a_silent_leader_has_promoted_nobody(make_cluster):
 def test_a_silent_leader_is_brought_back_at_once_in_a_cache(make_cluster):
     c, *hosts = begin(make_cluster, "redis", redis=SAFE)
     keys = fill(c, "h1", "before")
-    cut_off_the_leader(c, *hosts[:2])
+    cut_off_the_leader(c, *hosts)
 
     PENDING.quote("as in a cache, do only step 3")
     c.heal()
@@ -107,7 +110,7 @@ def test_a_silent_leader_is_brought_back_at_once_in_a_cache(make_cluster):
 def test_a_silent_leader_is_lost_for_good(make_cluster):
     c, *hosts = begin(make_cluster, "redis", redis=SAFE)
     h1, h2, h3 = hosts
-    cut_off_the_leader(c, h1, h2)
+    cut_off_the_leader(c, *hosts)
     keys = fill(c, "h2", "at-risk")
 
     h2.follows("Take a backup")
