@@ -96,8 +96,7 @@ def test_too_many_sentinels_get_the_limit_and_a_way_out(make_cluster):
             sentinel.call("SENTINEL", "SET", "mymaster", "quorum", 2)
             sentinel.call("SENTINEL", "RESET", "*")
     c.sentinels = c.nodes
-    eventually(lambda: [(v["replicas"], v["sentinels"]) for v in c.views().values()] == [(2, 3)] * 3,
-               c.views, patience=60)
+    c.wait_sentinels()  # Sentinel lists a replica a moment before it connects to that replica.
     done = run_until_done(setup)
     assert done.stderr == "" and ALL_NODES in list_settings(setup.assert_accepted(done)["svipd.conf"])
 
