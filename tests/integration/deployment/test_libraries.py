@@ -32,7 +32,7 @@ PROGRAMS = {"redis-py": [sys.executable, HERE / "redis-py.py"], "ioredis": ["nod
 def start(c, library, role, options=""):
     host, key = c.hosts["client"], f"{library}-{role}"
     host.procs[key] = netns.spawn(host.ns, [*PROGRAMS[library], VIP, role, options], host.dir / f"{key}.log",
-                                  env={**os.environ, "NODE_PATH": str(built("soak/node_modules"))})
+                                  env={**os.environ, "NODE_PATH": str(built("soak/node_modules"))}, cwd=host.dir)
 
 
 def progress(c, name):
@@ -180,7 +180,12 @@ def test_phpredis_stays_disconnected_without_a_new_connect(make_cluster):
     start(c, *once)
     start_writers(c, {"phpredis": ""})
     eventually(lambda: any(read_replies(c, *once)), "it is served")
+    # phpredis does reconnect after a call that has lost its reply, so Redis must die between two calls.
+    client = c.hosts["client"]
+    (client.dir / "hold").touch()
+    eventually(lambda: "held" in client.log("-".join(once)), "it has no call under way")
     c.kill_redis("h1")
+    (client.dir / "hold").unlink()
     eventually(lambda: read_replies(c, *once).count(None) >= 3, "its own attempts to reconnect have failed")
     c.start_redis("h1")
     wait_served(c, ["phpredis"])
