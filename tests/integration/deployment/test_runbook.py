@@ -33,6 +33,7 @@ def test_every_command_of_the_runbook_is_typed_by_a_test():
 def test_svipd_is_dead_on_the_masters_host(make_cluster, product):
     c, h1, h2, h3 = begin(make_cluster, product, auto_failover="off")
     eventually(lambda: not any(causes(c, name) for name in c.nodes), "the new Sentinels have discovered each other", patience=60)
+    eventually(lambda: "?" not in c.svipctl("h2", "members").stdout, "h2 has measured both replicas", patience=60)
     h2.type("svipctl members", r"11 10.77.0.50 master - up \S+ -( \S+ - replica 0 s up \S+ yes){2}")
     h2.type("svipctl health", "^SVIPD OK")
     h1.sh("systemctl stop svipd")
@@ -157,6 +158,7 @@ def test_a_failover_is_pending_and_then_overdue(make_cluster, product):
     copy = copy_for_rescue(h1)
     h1.sh("systemctl start $R-server")
     assert "old" in read_copy(h1, copy)
+    eventually(lambda: call(c, "h1", "ROLE")[0] == "slave", "h1 is demoted, which disconnects its clients", patience=60)
     for host in h1, h2, h3:
         host.type("$R-cli ACL SETUSER sentinel +slaveof", "OK")
         host.enters("CONFIG REWRITE", "", REDIS_PASSWORD)
