@@ -27,6 +27,13 @@ def reboot_in_turn(c, hosts):
         assert notes(host) == []
 
 
+def has_stranded_replica(c, former_master):
+    """Whether a Redis still follows this host's, although that is a replica itself."""
+    roles = {name: call(c, name, "ROLE") for name in c.nodes}
+    followed = [c.host_of(role[1]) for role in roles.values() if role[0] == "slave"]
+    return roles[former_master][0] == "slave" and former_master in followed
+
+
 on_systems = pytest.mark.parametrize("system, package", [("soak/host", "deb/svipd_*.deb"), ("soak/host13", "soak/build13/deb/svipd_*.deb")],
                                      ids=["this-release", "debian13"])
 
@@ -61,6 +68,15 @@ def test_the_package_from_installation_to_removal(make_cluster, record, system, 
             hosts[name].systemctl("--no-block", "reboot")
         eventually(lambda: all(hosts[name].boots > boots[name] and c.status(name) for name in names), f"{names} are back", every=0.5, patience=240)
 
+    def reboot_all():
+        """A replica that goes down first can miss the master's handover. Its svipd starts only afterwards,
+        so it follows the former master for Sentinel's failover-timeout, 180 s here. RARE.md states that limit."""
+        former_master, = c.holders()
+        reboot(*c.nodes)
+        since = now()
+        eventually(lambda: not has_stranded_replica(c, former_master), "no replica follows the former master", every=1, patience=240)
+        record("all hosts reboot: wait for a stranded replica", (now() - since) * 1000)
+
     def restart_redis(*names):
         for name in names:
             assert hosts[name].systemctl("--no-block", "restart", "redis-server")[0] == 0
@@ -81,7 +97,7 @@ def test_the_package_from_installation_to_removal(make_cluster, record, system, 
     step("Redis restarts on all hosts", lambda: restart_redis(*c.nodes))
     for name in c.nodes:
         step(f"{name} reboots", lambda: reboot(name))
-    holder = step("all hosts reboot", lambda: reboot(*c.nodes))
+    holder = step("all hosts reboot", reboot_all)
     holder = step("power loss", lose_power, lambda: cut)
 
     pause, standby, static, _, purge = map(here, recipes("MIGRATE.md", "Leaving svipd"))
