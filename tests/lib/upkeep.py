@@ -58,6 +58,10 @@ def apply_members(c: Cluster, host: Host, command: str, **options: object) -> No
 
 def copy_files(source: Host, target: Host, command: Callable[[], object]) -> None:
     """In place of ssh, a script checks that the right host is reached. This delivers the rest."""
+    # A host that has just been switched on can be unreachable for another second. If the source
+    # sent its last ARP request while the host was off, the lookup fails and drops queued packets.
+    eventually(lambda: " 1 received" in source.sh(f"ping -qc 1 -W 1 {target.host.ip4} || :"),
+               f"{source.name} reaches {target.name}", every=0.5)
     source.stands_in("ssh", f"[ $1 = {target.host.ip4} ]; ping -qc 1 $1; shift\n"
                             'echo "$* <input" >command; cat >input\n')
     command()
