@@ -365,9 +365,9 @@ def preface(records):
     total = sum(repeated.values())
     if total:
         text += f" The benchmark repeated {total} job{'s' * (total != 1)}"
-        if repeated["failed"] != total:
+        if 0 < repeated["failed"] < total:
             text += f", {repeated['failed']} of them"
-        text += " after a failed attempt."
+        text += " after a failed attempt." if repeated["failed"] else "."
     if failed:
         text += f" These jobs ended with an error: {'; '.join(failed)}."
     if skipped:

@@ -149,3 +149,4 @@ def test_the_preface_is_silent_on_what_has_not_happened():
     again = {"job": "again", "bench": "scene", "load": 2, "earlier": "failed"}
     assert report.preface([once]) == "The machine's load was between 1 and 1.\n\n"
     assert report.preface([once, again]).endswith("2. The benchmark repeated 1 job after a failed attempt.\n\n")
+    assert report.preface([{**again, "earlier": "passed"}]).endswith("repeated 1 job.\n\n")
