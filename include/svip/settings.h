@@ -110,7 +110,9 @@ struct set_instance {
 	/* The program that moves the address, as in a cloud; empty: none. */
 	char mover[SET_PATH_MAX];
 	char track_script[SET_PATH_MAX]; /* empty: none */
-	svip_ms max_loss_ms;             /* max-data-loss; 0: off */
+	svip_ms max_loss_ms;             /* max-data-loss; 0: off, or not set */
+	/* Neither the vip block nor the top level has max-data-loss, so its default applies. */
+	bool max_loss_default;
 	/*
 	 * The instance's addresses are the same as in the previously active configuration
 	 * (settings.digest_kept).

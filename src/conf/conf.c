@@ -118,6 +118,8 @@ read_vips(struct conf_loader *l)
 		snprintf(in->name, sizeof(in->name), "%s", b->title);
 		in->id = crypto_id64(in->name);
 		take(l, b, in);
+		in->max_loss_default = conf_get(b, "max-data-loss") == NULL &&
+		                       conf_get(&l->global, "max-data-loss") == NULL;
 		conf_secrets_read_vip(l, b, in);
 		n_addresses += in->n_addresses;
 		/* By default use this node's own address, where Redis must listen anyway. */
