@@ -48,9 +48,9 @@ groups:
           description: "Neither its svipd nor its Sentinel or Redis responds. Run on another node: svipctl status"
           runbook_url: "RUNBOOK.md#svipdhostdown"
       - alert: SvipdCause
-        # The problems from svipctl health, with their severity. Releases before 0.3.0 report only causes.
+        # The problems from svipctl health, with their severity.
         # The causes that are excluded here have their own alerts.
-        expr: (svipd_problems{severity!="note",cause!~"maintenance|observe|host-down|certificate-expiry"} or (svipd_causes{severity!="note",cause!~"maintenance|observe"} unless on (job, instance) svipd_sentinel_host_down)) > 0
+        expr: svipd_problems{severity!="note",cause!~"maintenance|observe|host-down|certificate-expiry"} > 0
         for: 2m
         annotations:
           summary: "{{ $labels.instance }} reports a problem: {{ $labels.cause }}"

@@ -75,8 +75,8 @@ tests:
   - name: a node names a cause, and is in maintenance
     interval: 15s
     input_series:
-      - { series: 'svipd_causes{job="svipd",instance="h1",cause="redis-password",severity="warning"}', values: '1x40' }
-      - { series: 'svipd_causes{job="svipd",instance="h1",cause="maintenance",severity="warning"}', values: '1x40' }
+      - { series: 'svipd_problems{job="svipd",instance="h1",cause="redis-password",severity="warning"}', values: '1x40' }
+      - { series: 'svipd_problems{job="svipd",instance="h1",cause="maintenance",severity="warning"}', values: '1x40' }
     alert_rule_test:
       - alertname: SvipdCause
         eval_time: 1m
