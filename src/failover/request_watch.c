@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "cancellation.h"
+#include "cluster/liveness.h"
 #include "cluster/master.h"
 #include "cluster/survey.h"
 #include "net/tcp_probe.h"
@@ -295,7 +296,7 @@ is_active_peer(int node, svip_ms now)
 
 	if (node == -1 || node == d->set->self || d->core.peer[node].leaving)
 		return false;
-	return now - trigger_exchanged(&d->core, node) < TIMING_NO_REPLY_MS;
+	return now - liveness_get_last_exchange(&d->core, node) < TIMING_NO_REPLY_MS;
 }
 
 /* Adds the facts about the old master, as long as the Sentinels still report it. */

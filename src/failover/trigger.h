@@ -203,20 +203,12 @@ void trigger_requested(struct trigger *, const struct trigger_request *);
  */
 bool trigger_heard(struct trigger *, const struct trigger_request *, int ineffective);
 
-/*
- * Returns true if the node's last heartbeat announced a clean stop, and no rejected heartbeats show
- * a new svipd there, which might hold the VIP. `node` may be -1.
- */
-bool trigger_has_left(const struct core *, int node, svip_ms now);
-
-/* Returns when heartbeats last passed both ways with that node. */
-svip_ms trigger_exchanged(const struct core *, int node);
-
-/*
- * Returns true if the node has not echoed this node's heartbeats recently, for example behind a
- * one-way link.
- */
-bool trigger_is_deaf(const struct core *, int node, svip_ms now);
+/* Returns true if the VIP is known to have had a holder, so that applications can have used it. */
+static inline bool
+trigger_knows_holder(const struct trigger *t, bool history_has_holder)
+{
+	return t->ever_held || history_has_holder;
+}
 
 /* Returns true if Sentinel's own failover should long have begun, and is no longer waited for. */
 bool trigger_overdue(const struct trigger *, svip_ms now);

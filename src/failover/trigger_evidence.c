@@ -144,37 +144,13 @@ own_fault(const struct trigger *t, const struct master_view *m, const struct tri
 
 /* ---- on the other nodes ---- */
 
-static svip_ms
-heartbeat_ms(const struct core *c)
-{
-	return min_ms(c->conf.heartbeat_ms, TIMING_HEARTBEAT_MS);
-}
-
-svip_ms
-trigger_exchanged(const struct core *c, int node)
-{
-	const struct peer *p = &c->peer[node];
-
-	/*
-	 * The timestamp that the peer echoes is up to one heartbeat interval older than the
-	 * datagram that carries it, so add that interval.
-	 */
-	return min_ms(p->heard, (svip_ms)(p->echo_us / 1000) + heartbeat_ms(c));
-}
-
-bool
-trigger_is_deaf(const struct core *c, int node, svip_ms now)
-{
-	return node != -1 && now - trigger_exchanged(c, node) > heartbeat_ms(c) + LATE_MS;
-}
-
 /* Returns true if the master's node reports that it holds the VIP, or is about to. */
 static bool
 is_master_node_well(const struct trigger *t, const struct master_view *m)
 {
 	const struct peer_instance *pi;
 
-	if (t->node == -1 || trigger_is_deaf(m->core, t->node, m->now) ||
+	if (t->node == -1 || liveness_is_deaf(m->core, t->node, m->now) ||
 	    m->core->peer[t->node].leaving)
 		return false;
 	pi = &m->in->peer[t->node];
@@ -223,21 +199,22 @@ has_timed_out(const struct trigger *t, const struct master_view *m)
 static svip_ms
 silent_since(const struct trigger *t, const struct master_view *m, const struct trigger_facts *f)
 {
-	svip_ms heard = t->node != -1 ? trigger_exchanged(m->core, t->node) : SVIP_LONG_AGO;
+	svip_ms heard =
+	    t->node != -1 ? liveness_get_last_exchange(m->core, t->node) : SVIP_LONG_AGO;
 	/*
 	 * Do not count silence from well before the suspicion began: until then, this node may have
 	 * been the one that was cut off.
 	 */
-	svip_ms answered = max_ms(
-	    max_ms(heard, f->host.answered), t->suspect - heartbeat_ms(m->core) - 2 * LATE_MS);
+	svip_ms answered = max_ms(max_ms(heard, f->host.answered),
+	    t->suspect - liveness_get_heartbeat_ms(m->core) - 2 * LATE_MS);
 	svip_ms since = f->host.since;
 
 	for (int k = 0; k < m->core->conf.n_sentinels; k++) {
 		if (is_recent(t, &m->in->view[k], m->now))
 			answered = max_ms(answered, m->in->view[k].asked - m->ping[k].reply_ms);
 	}
-	if (heard + heartbeat_ms(m->core) >= answered)
-		since = min_ms(since, heard + heartbeat_ms(m->core));
+	if (heard + liveness_get_heartbeat_ms(m->core) >= answered)
+		since = min_ms(since, heard + liveness_get_heartbeat_ms(m->core));
 	for (int k = 0; k < m->core->conf.n_sentinels; k++) {
 		svip_ms sent = m->in->view[k].heard - m->ping[k].waiting_ms;
 
@@ -359,12 +336,6 @@ find_last_alive(const struct trigger *t, const struct master_view *m, const stru
 	return t->pong == SVIP_LONG_AGO ? fault : min_ms(t->pong, fault);
 }
 
-bool
-trigger_has_left(const struct core *c, int node, svip_ms now)
-{
-	return node != -1 && c->peer[node].leaving && core_peer_state(c, node, now) != PEER_UNKNOWN;
-}
-
 /*
  * Returns true if the master's node may still be waiting to acquire the VIP. If its heartbeats are
  * lost, it has to wait until the previous holder's lease has run out.
@@ -375,7 +346,7 @@ may_still_acquire(const struct trigger *t, const struct core *c, svip_ms now)
 	const struct core_terms *terms = &c->conf.terms;
 	svip_ms guard = terms->guard.least_ms;
 
-	if (t->held || trigger_has_left(c, t->node, now))
+	if (t->held || liveness_has_left(c, t->node, now))
 		return false;
 	if (t->node == -1 || core_peer_state(c, t->node, now) == PEER_UNKNOWN ||
 	    !c->peer[t->node].heard_config)
@@ -391,7 +362,7 @@ is_unsuspicious(const struct trigger *t, const struct master_view *m, const stru
 	 * The VIP stays on a Redis that is loading if svipd was restarted. Only a svipd that runs
 	 * again would pause that Redis, should the load end during a failover.
 	 */
-	bool would_be_paused = t->loading && is_heard(m->core, t->node, m->now);
+	bool would_be_paused = t->loading && liveness_is_heard(m->core, t->node, m->now);
 
 	return (f->vip.result == REACH_CONNECTED && !would_be_paused) ||
 	       (!t->ever_held && (t->node == -1 || m->now - m->core->started < TRIGGER_START_MS));
@@ -417,13 +388,13 @@ explain_silent_vip(
     const struct trigger *t, const struct master_view *m, const struct trigger_facts *f)
 {
 	/* A node that is heard says itself whether it holds, or waits for its Redis to load. */
-	if (is_heard(m->core, t->node, m->now)) {
+	if (liveness_is_heard(m->core, t->node, m->now)) {
 		if (m->in->peer[t->node].holding || f->master_loading)
 			return TRIGGER_NONE;
 		return TRIGGER_CANNOT_HOLD;
 	}
 	/* Silence proves nothing to a node that never reaches the VIP. An announced stop does. */
-	if (f->vip_never_reached && !trigger_has_left(m->core, t->node, m->now))
+	if (f->vip_never_reached && !liveness_has_left(m->core, t->node, m->now))
 		return TRIGGER_NONE;
 	if (may_still_acquire(t, m->core, m->now))
 		return TRIGGER_NONE;
@@ -443,8 +414,8 @@ is_load_too_long(
 static enum trigger_kind
 remote_fault(const struct trigger *t, const struct master_view *m, const struct trigger_facts *f)
 {
-	bool exchanges_heartbeats =
-	    is_heard(m->core, t->node, m->now) && !trigger_is_deaf(m->core, t->node, m->now);
+	bool exchanges_heartbeats = liveness_is_heard(m->core, t->node, m->now) &&
+	                            !liveness_is_deaf(m->core, t->node, m->now);
 
 	if (is_unsuspicious(t, m, f))
 		return TRIGGER_NONE;
@@ -478,7 +449,7 @@ static enum trigger_kind
 likely_fault(const struct trigger *t, const struct master_view *m, const struct trigger_facts *f,
     svip_ms *delay)
 {
-	bool heard = is_heard(m->core, t->node, m->now);
+	bool heard = liveness_is_heard(m->core, t->node, m->now);
 
 	*delay = f->after_ms;
 	if (is_unsuspicious(t, m, f))

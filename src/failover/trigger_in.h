@@ -3,11 +3,12 @@
 #ifndef FAILOVER_TRIGGER_IN_H
 #define FAILOVER_TRIGGER_IN_H
 
+#include "cluster/liveness.h"
 #include "trigger.h"
 
 enum {
 	/* Probing starts once a heartbeat of the master's node is this late. */
-	LATE_MS = 250,
+	LATE_MS = LIVENESS_LATE_MS,
 };
 
 static inline bool
@@ -20,13 +21,6 @@ static inline bool
 is_recent(const struct trigger *t, const struct view *v, svip_ms now)
 {
 	return names(t, v) && v->asked >= t->suspect && now - v->asked <= TRIGGER_RECENT_MS;
-}
-
-static inline bool
-is_heard(const struct core *c, int node, svip_ms now)
-{
-	return node != -1 && core_peer_state(c, node, now) == PEER_ALIVE &&
-	       now - c->peer[node].heard <= TIMING_NO_REPLY_MS && !c->peer[node].leaving;
 }
 
 /* ---- trigger.c ---- */

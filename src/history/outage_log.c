@@ -5,6 +5,7 @@
  */
 #include "outage_log.h"
 
+#include "cluster/liveness.h"
 #include "cluster/master.h"
 #include "ipc/node_report.h"
 #include "node/client_probe.h"
@@ -155,20 +156,12 @@ find_redis_fault(const struct context *d, int instance, int node, svip_ms now)
 	return (struct fault){ text, { since, redis == NODE_REDIS_LOADING } };
 }
 
-static bool
-is_heard(const struct core *core, int node, svip_ms now)
-{
-	return node == core->conf.self || core_peer_state(core, node, now) == PEER_ALIVE;
-}
-
 /* Returns true if this node would know it if that one held the VIP. */
 static bool
 is_accounted_for(const struct core *core, int instance, int node, svip_ms now)
 {
-	bool stopped = core->peer[node].leaving && core_peer_state(core, node, now) != PEER_UNKNOWN;
-
-	return node == core->conf.self || stopped ||
-	       (is_heard(core, node, now) && core->inst[instance].peer[node].known);
+	return node == core->conf.self || liveness_has_left(core, node, now) ||
+	       (liveness_is_alive(core, node, now) && core->inst[instance].peer[node].known);
 }
 
 static struct fault
@@ -187,7 +180,7 @@ find_fault_without_holder(const struct context *d, int instance, svip_ms now)
 		    "the master, %s, does not answer the Sentinels", text_host(named.master));
 		f.start.at = named.alive;
 		/* Its svipd has reported no hang, so it was paused, which the pings show late. */
-		if (master != -1 && is_heard(&d->core, master, now))
+		if (master != -1 && liveness_is_alive(&d->core, master, now))
 			f.start = (struct outage_start){ named.alive + SENTINEL_PING_MS, true };
 		return f;
 	}
@@ -221,7 +214,7 @@ find_probe_fault(const struct context *d, int instance, svip_ms now)
 	if (!d->set->client_check || v.word == CLIENTS_UNKNOWN || v.fine > 0)
 		return (struct fault){ 0 };
 	/* If the probes have never worked, a firewall may keep out only the nodes. */
-	if (!is_heard(&d->core, v.node, now) ||
+	if (!liveness_is_alive(&d->core, v.node, now) ||
 	    clients_found_by(&d->core, clients, v.node, now)->ever == 0)
 		return (struct fault){ 0 };
 	/* Likewise, a proxy that has never answered may hang up only on the nodes. */

@@ -5,6 +5,8 @@
  */
 #include "orphan.h"
 
+#include "cluster/liveness.h"
+
 bool
 orphan_is_master(const struct core *c, const struct settings *set, const struct slot *slot,
     int instance, svip_ms now)
@@ -16,6 +18,6 @@ orphan_is_master(const struct core *c, const struct settings *set, const struct 
 	    core_holder(c, instance, now) != -1)
 		return false;
 	clients_verdict(c, &slot->clients, now, &clients);
-	return trigger_has_left(c, m.node, now) ||
+	return liveness_has_left(c, m.node, now) ||
 	       (core_peer_state(c, m.node, now) == PEER_SILENT && clients.fine == 0);
 }

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "client_probe.h"
+#include "cluster/liveness.h"
 #include "cluster/master.h"
 #include "events.h"
 #include "failover/failover.h"
@@ -151,7 +152,7 @@ has_lost_sampler(int instance, const struct trigger *t, svip_ms now)
 
 	if (!t->held || t->node == -1)
 		return false;
-	return trigger_is_deaf(c, t->node, now) || c->peer[t->node].leaving ||
+	return liveness_is_deaf(c, t->node, now) || c->peer[t->node].leaving ||
 	       c->peer[t->node].incarnation != slot_of(instance)->readiness.master_incarnation;
 }
 

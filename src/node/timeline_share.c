@@ -2,6 +2,7 @@
 /* Encodes and decodes auto-failover's fields in heartbeats. Must not start a failover. */
 #include "timeline_share.h"
 
+#include "cluster/liveness.h"
 #include "notify.h"
 #include "os/clock.h"
 #include "os/log.h"
@@ -138,7 +139,7 @@ timeline_share_heard(int node, const struct heartbeat *hb)
 	 * so its earlier offsets are the ones to use.
 	 */
 	if (context_get()->set->auto_failover &&
-	    clock_ms() - trigger_exchanged(c, node) < TIMELINE_POLL_MS) {
+	    clock_ms() - liveness_get_last_exchange(c, node) < TIMELINE_POLL_MS) {
 		hear_positions(hb);
 		hear_changes(hb);
 	}

@@ -2,6 +2,7 @@
 /* Gathers the facts for protect/protect.c, and passes its decisions on. Must not decide. */
 #include "protect_watch.h"
 
+#include "cluster/liveness.h"
 #include "cluster/pause.h"
 #include "failover/failover.h"
 #include "os/clock.h"
@@ -25,7 +26,7 @@ stopped_sentinels(svip_ms now)
 		               : -1;
 
 		if (node != -1 && node != d->core.conf.self &&
-		    now - trigger_exchanged(&d->core, node) < TIMING_ALONE_MS)
+		    now - liveness_get_last_exchange(&d->core, node) < TIMING_ALONE_MS)
 			stopped |= 1u << k;
 	}
 	return stopped;

@@ -7,6 +7,7 @@
 #include "config_approach.h"
 
 #include "active_config.h"
+#include "cluster/liveness.h"
 #include "conf/change.h"
 #include "config_cancel.h"
 #include "config_joint.h"
@@ -92,8 +93,9 @@ blocks_a_peer(const struct context *d)
 	for (int p = 0; p < d->core.conf.n_nodes; p++) {
 		const struct peer *peer = &d->core.peer[p];
 
-		if (config_peers_is_alive(d, p) && peer->config == CONFIG_UNSAFE &&
-		    config_peers_heads_for(peer, d->file) && pending_peer_has(peer, d->file))
+		if (liveness_is_live_peer(&d->core, p, clock_ms()) &&
+		    peer->config == CONFIG_UNSAFE && config_peers_heads_for(peer, d->file) &&
+		    pending_peer_has(peer, d->file))
 			return true;
 	}
 	return false;

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "cluster/liveness.h"
 #include "os/clock.h"
 
 /* A bit mask of the nodes being added from which this host has received a heartbeat. */
@@ -20,13 +21,6 @@ config_peers_heads_for(const struct peer *peer, const struct settings *set)
 {
 	return same_digest(
 	    peer->joint ? peer->digest_next : peer->digest_safety, set->digest_safety);
-}
-
-bool
-config_peers_is_alive(const struct context *d, int node)
-{
-	return node != d->core.conf.self &&
-	       core_peer_state(&d->core, node, clock_ms()) == PEER_ALIVE;
 }
 
 uint64_t
@@ -46,7 +40,7 @@ config_peers_agree(const struct context *d, const struct settings *next)
 		const struct peer *peer = &d->core.peer[p];
 		bool ours = same_digest(peer->digest_safety, d->set->digest_safety);
 
-		if (!config_peers_is_alive(d, p) || (ours && !peer->joint))
+		if (!liveness_is_live_peer(&d->core, p, clock_ms()) || (ours && !peer->joint))
 			continue;
 		if (!config_peers_heads_for(peer, next) ||
 		    !(ours || same_digest(peer->digest_safety, next->digest_safety)))

@@ -8,9 +8,6 @@
 /* Returns true if the peer has this configuration, as its only or its next one. */
 bool config_peers_heads_for(const struct peer *, const struct settings *);
 
-/* Returns true if this node index is a peer whose heartbeats are arriving. */
-bool config_peers_is_alive(const struct context *, int node);
-
 /* Returns the greatest serial of this node or any peer. */
 uint64_t config_peers_serial_max(const struct context *);
 

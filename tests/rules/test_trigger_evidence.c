@@ -22,7 +22,7 @@ TABLE(remote_fault, start, remote_fault(&state, view_of(&core, pings, NOW), &fac
 	ROW(1, "it has not been silent for long enough", lose_redis(AFTER_MS - 1, REACH_SILENT),
 	    result == TRIGGER_NONE);
 	REDUNDANT(1, "!exchanges_heartbeats",
-	    "host_is_down() needs 1 s or more without an exchange, and trigger_is_deaf() at most 750 ms");
+	    "host_is_down() needs 1 s or more without an exchange, and liveness_is_deaf() at most 750 ms");
 	ROW(2, "it refuses everybody", lose_redis(AFTER_MS, REACH_REFUSED),
 	    result == TRIGGER_REDIS_DOWN);
 	ROW(2, "it refuses only this node", lose_redis(0, REACH_REFUSED), result == TRIGGER_NONE);
