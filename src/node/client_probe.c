@@ -19,6 +19,7 @@
 #include "redis/probe.h"
 #include "runtime/context.h"
 #include "vip/vip.h"
+#include "wire/record.h"
 #include "wire/replication_reply.h"
 
 enum {
@@ -28,9 +29,6 @@ enum {
 	/* The most instances that one tick checks; each check costs a query to the kernel. */
 	AT_ONCE_MAX = 50,
 };
-
-/* "clients". XORed with an instance's id, it is the key of a heartbeat extension field. */
-#define KEY 0x636c69656e747300u
 
 static struct {
 	struct probe probe;
@@ -419,7 +417,7 @@ client_probe_say(struct heartbeat *hb)
 		found.redis = (uint8_t)own.redis;
 		found.obstacle = (uint8_t)own.obstacle;
 		memcpy(&value, &found, sizeof(value));
-		if (!hb_say(hb, d->slot[s].conf->id ^ KEY, value))
+		if (!hb_say(hb, record_get_word_key(WORD_CLIENTS, d->slot[s].conf->id), value))
 			return;
 	}
 }
@@ -430,7 +428,7 @@ client_probe_heard(int node, const struct heartbeat *hb)
 	struct context *d = context_get();
 
 	for (int w = 0; w < hb->n_words; w++) {
-		int i = core_find(&d->core, hb->word[w].key ^ KEY, 0);
+		int i = core_find(&d->core, record_get_word_key(WORD_CLIENTS, hb->word[w].key), 0);
 		struct clients_found *f;
 		uint8_t failures;
 

@@ -12,6 +12,7 @@
 #include "readiness/replica_lag.h"
 #include "runtime/context.h"
 #include "runtime/ipc_server.h"
+#include "wire/record.h"
 
 enum {
 	/*
@@ -30,9 +31,6 @@ enum {
 	 */
 	WORDS_LEFT = 2,
 };
-
-/* "repl-lag". XORed with an instance's id, it is the key of a heartbeat extension field. */
-#define KEY 0x7265706c2d6c6167u
 
 static ev_timer timer;
 static bool on;
@@ -144,7 +142,7 @@ endpoints_add_to_heartbeat(struct heartbeat *hb)
 		if (!d->core.inst[i].used)
 			continue;
 		replica_lag_get(i, &e);
-		if (!hb_say(hb, d->slot[i].conf->id ^ KEY,
+		if (!hb_say(hb, record_get_word_key(WORD_LAG, d->slot[i].conf->id),
 		        (uint64_t)(e.role == ENDPOINT_FOLLOWS
 		                       ? endpoint_worst_lag_ms(&e.lag, clock_ms())
 		                       : ENDPOINT_LAG_UNKNOWN)))
@@ -164,7 +162,7 @@ endpoints_heard(int node, const struct heartbeat *hb)
 	svip_ms valid_ms = (2 * d->core.end + 3) * d->set->heartbeat_ms;
 
 	for (int w = 0; on && w < hb->n_words; w++) {
-		int i = core_find(&d->core, hb->word[w].key ^ KEY, 0);
+		int i = core_find(&d->core, record_get_word_key(WORD_LAG, hb->word[w].key), 0);
 		uint64_t lag = hb->word[w].value;
 
 		if (i == -1)

@@ -18,6 +18,7 @@
 #include "runtime/context.h"
 #include "runtime/permit.h"
 #include "timeline_share.h"
+#include "trigger_share.h"
 
 static void (*after_heartbeat)(void);
 
@@ -42,6 +43,7 @@ on_heard(int node, const struct heartbeat *hb)
 	loss_watch_heard(node, hb);
 	move_log_heard(node, hb);
 	timeline_share_heard(node, hb);
+	trigger_share_read_reports(node, hb);
 	movers_heard(node, hb);
 	steering_heard(node, hb);
 	request_watch_heard(hb);

@@ -15,7 +15,7 @@
 #include "runtime/context.h"
 #include "runtime/permit.h"
 #include "runtime/records.h"
-#include "timeline_share.h"
+#include "trigger_share.h"
 
 enum {
 	/* A heartbeat is sent at once if this many instances have changed; fewer are sent later. */
@@ -58,7 +58,7 @@ heartbeat_send(bool all)
 
 		permit_say(&hb, false);
 		if (all && i == 0) {
-			timeline_share_say(&hb);
+			trigger_share_add_report(&hb);
 			movers_say(&hb);
 			endpoints_add_to_heartbeat(&hb);
 			client_probe_say(&hb);

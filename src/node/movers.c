@@ -15,6 +15,7 @@
 #include "runtime/context.h"
 #include "script_runs.h"
 #include "util/text.h"
+#include "wire/record.h"
 
 enum {
 	/* The most mover scripts that run at once. */
@@ -38,9 +39,6 @@ enum {
 	 */
 	LAST_WORD_EVERY = 7,
 };
-
-/* "mover". XORed with an instance's id, it is the key of a heartbeat extension field. */
-#define KEY 0x6d6f766572000000u
 
 /* The state of one instance's mover script. It is allocated when `mover` is first configured. */
 struct mover_runner {
@@ -283,7 +281,8 @@ say(struct heartbeat *hb, int instance)
 {
 	uint64_t word = own_word(instance);
 
-	if (!hb_say(hb, context_get()->slot[instance].conf->id ^ KEY, word))
+	if (!hb_say(
+	        hb, record_get_word_key(WORD_MOVER, context_get()->slot[instance].conf->id), word))
 		return false;
 	master_of(instance)->mover->told = word;
 	return hb->n_words < HB_WORDS_MAX - 2;
@@ -340,7 +339,7 @@ movers_heard(int node, const struct heartbeat *hb)
 	svip_ms now = clock_ms();
 
 	for (int w = 0; w < hb->n_words; w++) {
-		int s = core_find(&d->core, hb->word[w].key ^ KEY, 0);
+		int s = core_find(&d->core, record_get_word_key(WORD_MOVER, hb->word[w].key), 0);
 		struct mover_peer *peer;
 		struct mover_report before;
 

@@ -1,39 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Encodes and decodes auto-failover's fields in heartbeats. Must not start a failover. */
+/* Exchanges the master's replication offsets in heartbeats. Must not start a failover. */
 #include "timeline_share.h"
 
 #include "cluster/liveness.h"
-#include "notify.h"
 #include "os/clock.h"
-#include "os/log.h"
 #include "redis/redis_server.h"
 #include "runtime/context.h"
 #include "runtime/records.h"
-
-/* The key of a heartbeat extension field (doc/PROTOCOL.md). */
-#define KEY_REQUEST 0x6661696c6f766572u /* "failover", XOR the instance's id */
-
-void
-timeline_share_say(struct heartbeat *hb)
-{
-	const struct context *d = context_get();
-	static unsigned turn;
-	svip_ms now = clock_ms();
-
-	for (int k = 0; k < d->core.end && d->set->auto_failover; k++, turn++) {
-		int s = (int)(turn % (unsigned)d->core.end);
-		const struct trigger *t = &d->slot[s].trigger;
-
-		if (!d->core.inst[s].used || t->last.kind == TRIGGER_NONE ||
-		    t->last.node != d->core.conf.self || now - t->last.at > TRIGGER_REPORT_MS)
-			continue;
-		if (!hb_say(hb, d->slot[s].conf->id ^ KEY_REQUEST,
-		        t->last.epoch << 16 | (uint64_t)t->ineffective << 8 | t->last.kind))
-			return;
-	}
-}
-
-/* ---- the master's replication id and offset ---- */
 
 static bool
 fill_position(int instance, struct record *r)
@@ -142,19 +115,5 @@ timeline_share_heard(int node, const struct heartbeat *hb)
 	    clock_ms() - liveness_get_last_exchange(c, node) < TIMELINE_POLL_MS) {
 		hear_positions(hb);
 		hear_changes(hb);
-	}
-	for (int w = 0; w < hb->n_words; w++) {
-		uint64_t key = hb->word[w].key, value = hb->word[w].value;
-		struct trigger_request r = { (enum trigger_kind)(value & 0xff), node, value >> 16,
-			clock_ms() };
-		int s;
-
-		if (r.kind == TRIGGER_NONE || r.kind >= TRIGGER_KINDS)
-			continue;
-		s = core_find(c, key ^ KEY_REQUEST, 0);
-		if (s == -1 || !trigger_heard(&slot_of(s)->trigger, &r, value >> 8 & 0xff))
-			continue;
-		tracker_reported(&context_get()->slot[s].tracker, r.epoch, r.at);
-		notify_auto_failover(s, &r);
 	}
 }

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/*
- * The state of auto-failover that nodes exchange: the master's replication
- * offset, and which node has requested a failover.
- */
+/* The master's node samples its replication offset, and sends the samples to its peers. */
 #ifndef NODE_TIMELINE_SHARE_H
 #define NODE_TIMELINE_SHARE_H
 
@@ -13,7 +10,6 @@ bool timeline_share_is_source(int instance);
 /* Adds the local master's INFO to the timeline, and sends that sample to the peers. */
 void timeline_share_sample(int instance, svip_ms asked, const struct replication_info *);
 
-void timeline_share_say(struct heartbeat *);
 void timeline_share_heard(int node, const struct heartbeat *); /* only accepted heartbeats */
 
 #endif

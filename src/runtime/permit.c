@@ -5,9 +5,7 @@
 #include "context.h"
 #include "os/clock.h"
 #include "os/log.h"
-
-/* The key of a heartbeat extension field (doc/PROTOCOL.md). */
-#define KEY_PAUSE 0x7376697070617573u /* "svippaus" */
+#include "wire/record.h"
 
 /*
  * The cluster-wide pause switch: the lowest bit is set if auto-failover is paused, and the other
@@ -82,16 +80,16 @@ void
 permit_say(struct heartbeat *hb, bool last)
 {
 	if (last ? pause_word == 0 && context_get()->set->auto_failover : pause_word != 0)
-		(void)hb_say(hb, KEY_PAUSE, pause_word);
+		(void)hb_say(hb, record_get_word_key(WORD_PAUSE, 0), pause_word);
 }
 
 void
 permit_heard(const struct heartbeat *hb)
 {
 	for (const struct hb_word *w = hb->word; w < hb->word + hb->n_words; w++) {
-		if (w->key == KEY_PAUSE)
+		if (w->key == record_get_word_key(WORD_PAUSE, 0))
 			known_at = SVIP_LONG_AGO;
-		if (w->key == KEY_PAUSE && w->value > pause_word)
+		if (w->key == record_get_word_key(WORD_PAUSE, 0) && w->value > pause_word)
 			adopt(w->value);
 	}
 }

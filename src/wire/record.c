@@ -53,6 +53,21 @@ record_id(enum record_kind kind, uint64_t id)
 	return id ^ masks[kind];
 }
 
+uint64_t
+record_get_word_key(enum word_kind kind, uint64_t id)
+{
+	static const uint64_t masks[WORD_KINDS] = {
+		[WORD_CLIENTS] = 0x636c69656e747300u,  /* "clients" */
+		[WORD_FAILOVER] = 0x6661696c6f766572u, /* "failover" */
+		[WORD_LAG] = 0x7265706c2d6c6167u,      /* "repl-lag" */
+		[WORD_MOVER] = 0x6d6f766572000000u,    /* "mover" */
+		[WORD_PAUSE] = 0x7376697070617573u,    /* "svippaus" */
+		[WORD_FILE] = HB_WORD_FILE, /* the core sends this one, and cannot call wire */
+	};
+
+	return id ^ masks[kind];
+}
+
 static struct fields
 put_position(const struct record_position *p)
 {

@@ -107,6 +107,25 @@ struct record {
 	};
 };
 
+/* The extension fields of a heartbeat (struct hb_word). Each carries one 64-bit value. */
+enum word_kind {
+	/* About an instance: */
+	WORD_CLIENTS,  /* the result of the sender's client probe, and its node_report */
+	WORD_FAILOVER, /* the sender has requested an automatic failover */
+	WORD_LAG,      /* the lag of the sender's replica */
+	WORD_MOVER,    /* the state of the sender's mover */
+	/* About the node: */
+	WORD_PAUSE, /* whether auto-failover is paused */
+	WORD_FILE,  /* a pending configuration file */
+	WORD_KINDS
+};
+
+/*
+ * Converts an instance's id to the key of its extension field of this kind, or back. For a field
+ * about the node, `id` is 0.
+ */
+uint64_t record_get_word_key(enum word_kind, uint64_t id);
+
 /* Converts an instance's id to the id of its record of this kind, or back. */
 uint64_t record_id(enum record_kind, uint64_t id);
 
