@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The checks that readiness.c shares with readiness_assess.c. Each returns true for "no obstacle",
- * and otherwise describes the obstacle in *v.
+ * The checks in readiness.c, for readiness_judge.c and readiness_assess.c. Each returns true for
+ * "no obstacle", and otherwise describes the obstacle in *v.
  */
 #ifndef READINESS_READINESS_IN_H
 #define READINESS_READINESS_IN_H
@@ -26,10 +26,15 @@ bool readiness_check_min_replicas(const struct survey *f, struct readiness *v);
 bool readiness_check_master(const struct survey *f, struct readiness *v);
 bool readiness_check_enabled(const struct survey *f, struct readiness *v);
 bool readiness_check_pause(const struct survey *f, struct readiness *v);
+bool readiness_check_role(
+    const struct survey_sentinel *, const struct replication_candidate *, struct readiness *);
 bool readiness_check_roles(const struct survey_sentinel *s, struct readiness *v);
 /* Checks that this Sentinel considers no node's replica down that answers the master. */
 bool readiness_check_reached(
     const struct survey *, const struct survey_sentinel *, struct readiness *);
+/* The same for one replica. */
+bool readiness_check_replica_reached(const struct survey *, const struct survey_sentinel *,
+    const struct replication_replica *, struct readiness *);
 /* Checks that a failover through this Sentinel could promote only an eligible replica. */
 bool readiness_check_plan(
     const struct survey *f, const struct survey_sentinel *s, enum facts_case, struct readiness *v);
