@@ -5,7 +5,7 @@
 
 #include <svip/types.h>
 
-#include "ipc/slot.h"
+#include "status/slot.h"
 
 /*
  * Returns true for a loopback address or name, and for an address of any local interface. It

@@ -6,10 +6,10 @@
 #include "survey_in.h"
 
 #include "address.h"
-#include "ipc/node_report.h"
 #include "os/clock.h"
 #include "runtime/context.h"
 #include "runtime/host_names.h"
+#include "status/node_report.h"
 #include "wire/hiredis_codec.h"
 
 enum {

@@ -13,8 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "conf/rotate.h"
 #include "files.h"
-#include "ipc/rotate.h"
 #include "ipc_client.h"
 #include "os/clock.h"
 #include "os/crypto.h"

@@ -4,7 +4,7 @@
  * Must put first the step that keeps the most data, and must say so if a step discards any.
  */
 #include "cause_in.h"
-#include "ipc/node_report.h"
+#include "status/node_report.h"
 
 /* What has happened to the master, as far as this node can see. */
 enum fate {

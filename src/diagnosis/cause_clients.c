@@ -4,7 +4,7 @@
  * measurements come from node/client_probe.c.
  */
 #include "cause_in.h"
-#include "ipc/node_report.h"
+#include "status/node_report.h"
 
 #define NARROW_BIND "follow \"Add only the VIP to bind\" in COMPATIBILITY.md"
 

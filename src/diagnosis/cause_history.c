@@ -4,7 +4,7 @@
  * Sentinels' master is. Must never advise a step that would overwrite them.
  */
 #include "cause_in.h"
-#include "ipc/node_report.h"
+#include "status/node_report.h"
 
 struct report_past
 cause_past(const struct report *r, int instance)

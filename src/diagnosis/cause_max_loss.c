@@ -4,7 +4,7 @@
  * blame max-data-loss for an outage only if no replica is left that Sentinel could promote.
  */
 #include "cause_in.h"
-#include "ipc/node_report.h"
+#include "status/node_report.h"
 
 /*
  * A node must have failed to enforce max-data-loss for this long before that is reported. One that

@@ -8,9 +8,9 @@
 
 #include "cause_in.h"
 #include "conf/interfaces.h"
-#include "ipc/node_report.h"
 #include "os/sysctl.h"
 #include "readiness_report.h"
+#include "status/node_report.h"
 
 enum { CONFLICT_RECENT_MS = 600000, RECONNECT_MS = 1000, BREAKS_MANY = 10, STALLS_MANY = 3 };
 

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "cause_in.h"
-#include "ipc/node_report.h"
 #include "os/script_run.h"
+#include "status/node_report.h"
 
 bool
 cause_set_text(struct cause *c, const char *text)

@@ -4,7 +4,7 @@
  * known to be impossible, or is overdue.
  */
 #include "cause_in.h"
-#include "ipc/node_report.h"
+#include "status/node_report.h"
 
 enum { REQUEST_LATE_MS = 4000 };
 

@@ -16,7 +16,7 @@ struct failover_subject {
 	uint32_t hung;         /* tracker_hung() at that time */
 	struct svip_host host; /* as Sentinel reports it */
 	bool remote;           /* it is not the local Redis */
-	bool orphan; /* an operator moves a living master that has no svipd (ipc/orphan.h) */
+	bool orphan; /* an operator moves a living master that has no svipd (status/orphan.h) */
 };
 
 /*

@@ -6,13 +6,13 @@
 #include "move_log.h"
 
 #include "cluster/master.h"
-#include "ipc/node_report.h"
 #include "loss_watch.h"
 #include "os/clock.h"
 #include "outage_log.h"
 #include "redis/redis_server.h"
 #include "runtime/context.h"
 #include "runtime/ipc_server.h"
+#include "status/node_report.h"
 
 /*
  * A node that holds the VIP by its peers' consent starts with a provisional epoch. A move of the

@@ -7,11 +7,11 @@
 
 #include "cluster/liveness.h"
 #include "cluster/master.h"
-#include "ipc/node_report.h"
 #include "node/client_probe.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "runtime/context.h"
+#include "status/node_report.h"
 #include "util/text.h"
 
 enum {

@@ -16,7 +16,6 @@
 #include "failover/failover_pace.h"
 #include "failover/remote_master.h"
 #include "heartbeat_send.h"
-#include "ipc/node_report.h"
 #include "load_probe.h"
 #include "movers.h"
 #include "net/tcp_probe.h"
@@ -31,6 +30,7 @@
 #include "runtime/context.h"
 #include "runtime/host_names.h"
 #include "runtime/permit.h"
+#include "status/node_report.h"
 #include "track.h"
 
 enum {

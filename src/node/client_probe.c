@@ -8,7 +8,6 @@
 
 #include <string.h>
 
-#include "ipc/node_report.h"
 #include "net/ifcache.h"
 #include "net/listen_probe.h"
 #include "net/route_probe.h"
@@ -18,6 +17,7 @@
 #include "os/sysctl.h"
 #include "redis/probe.h"
 #include "runtime/context.h"
+#include "status/node_report.h"
 #include "vip/vip.h"
 #include "wire/record.h"
 #include "wire/replication_reply.h"

@@ -8,7 +8,7 @@
 #ifndef NODE_CLIENT_PROBE_H
 #define NODE_CLIENT_PROBE_H
 
-#include "ipc/client_status.h"
+#include "status/client_status.h"
 
 enum {
 	CLIENT_PROBE_EVERY_MS = 15000,

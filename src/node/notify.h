@@ -9,8 +9,8 @@
 
 #include "history/loss.h"
 #include "ipc/history.h"
-#include "ipc/slot.h"
 #include "os/script.h"
+#include "status/slot.h"
 
 /* Reports a change of an instance's state (ACT_STATE). */
 void notify_state(const struct core_action *);

@@ -3,7 +3,7 @@
 #ifndef NODE_TIMELINE_SHARE_H
 #define NODE_TIMELINE_SHARE_H
 
-#include "ipc/slot.h"
+#include "status/slot.h"
 
 /* Returns true if the master is local, so that this node takes the samples. */
 bool timeline_share_is_source(int instance);

@@ -4,8 +4,8 @@
 #define PROTECT_RESTART_IN_H
 
 #include "cluster/replica.h"
-#include "ipc/slot.h"
 #include "restart_check.h"
+#include "status/slot.h"
 
 enum { COMPARE_MS = 1000 }; /* limit for getting the list of replicas and their answers */
 

@@ -3,10 +3,10 @@
 #include "copies.h"
 
 #include "cluster/master.h"
-#include "ipc/node_report.h"
 #include "os/clock.h"
 #include "runtime/context.h"
 #include "runtime/host_names.h"
+#include "status/node_report.h"
 
 /* Sentinel also considers a replica down that merely cannot save, so its node is asked too. */
 static bool

@@ -3,8 +3,8 @@
 #ifndef READINESS_COPIES_H
 #define READINESS_COPIES_H
 
-#include "ipc/slot.h"
 #include "member_list.h"
+#include "status/slot.h"
 
 /* Reads that from the list of the last readiness check, and from the servers' last answers. */
 struct copies copies_read(int instance, const struct member_list *);

@@ -10,8 +10,8 @@
 #include <svip/settings.h>
 
 #include "ipc/history.h"
-#include "ipc/slot.h"
 #include "os/realtime.h"
+#include "status/slot.h"
 
 /* The command-line options. */
 struct daemon_options {

@@ -11,10 +11,10 @@
 
 #include "cluster/login_check.h"
 #include "cluster/setup_check.h"
+#include "conf/rotate.h"
 #include "failover/cancellation.h"
 #include "failover/failover.h"
 #include "failover/failover_facts.h"
-#include "ipc/rotate.h"
 #include "node/client_probe.h"
 #include "node/events.h"
 #include "node/heartbeat_send.h"

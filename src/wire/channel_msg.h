@@ -40,7 +40,7 @@ enum channel_kind {
 	CHANNEL_ASK,        /* runs a svipctl request line; the reply is its JSON */
 	/*
 	 * Without a body, asks which keys the node has. With one, installs the keys in it
-	 * (ipc/rotate.h).
+	 * (conf/rotate.h).
 	 */
 	CHANNEL_KEYS,
 	CHANNEL_CONNECTIONS,  /* the sender's client connections: wire/conn_list.h */

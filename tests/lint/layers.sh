@@ -37,8 +37,8 @@ C='(assert|ctype|errno|inttypes|limits|stdarg|stdbool|stddef|stdint|stdio|stdlib
 OWN='[a-z_]+\.h'
 
 # The libraries, from the lowest layer up. The directories in `features` share two of them: rules has their pure files, and node the others.
-layers='util wire core os net redis fence vip conf mover rules ipc diagnosis control node reconfig svipd svipctl'
-# Those directories, from the lowest up. cluster/master.h and ipc/slot.h hold the state of every feature, so they must know every
+layers='util wire core os net redis fence vip conf mover rules status ipc diagnosis control node reconfig svipd svipctl'
+# Those directories, from the lowest up. cluster/master.h and status/slot.h hold the state of every feature, so they must know every
 # feature's types. That is why this order is checked for calls, and not for includes.
 features='runtime cluster priority history failover protect readiness node'
 # The files that call upwards in that order: caller, callee, reason. Do not add to them; let node call the feature instead.
@@ -117,11 +117,11 @@ verdict "core includes the shared types, itself and pure C only" \
     "$(includes core | grep -vE ":(svip/[a-z_]+\.h|$OWN)\$";
     includes core | grep -E ':(stdio|stdlib|time|unistd|errno|ev|math)\.h$')"
 # shellcheck disable=SC2086 # a list
-verdict "util, wire, mover and the pure files of the features do no I/O" \
-    "$(includes util wire mover $pure | grep -E ':(unistd|ev|fcntl|time|sys/time)\.h';
-    uses mover rules | grep -E '^[a-z]+ (os|net|redis|fence|vip|conf) ')"
+verdict "util, wire, mover, status and the pure files of the features do no I/O" \
+    "$(includes util wire mover status $pure | grep -E ':(unistd|ev|fcntl|time|sys/time)\.h';
+    uses mover rules status | grep -E '^[a-z]+ (os|net|redis|fence|vip|conf) ')"
 verdict "the control process does not touch Redis connections, fencing or addresses" \
-    "$(uses control diagnosis ipc | grep -E '^[a-z]+ (redis|fence|vip) ')"
+    "$(uses control diagnosis ipc status | grep -E '^[a-z]+ (redis|fence|vip) ')"
 # shellcheck disable=SC2086 # a list
 verdict "the main process uses only the entry point of the control process" \
     "$(includes $features reconfig svipd | grep -E ':(control|diagnosis)/' | grep -v ':control/process\.h$')"
@@ -141,7 +141,7 @@ verdict "hiredis is used as a codec, in wire and in the Redis connection, and by
     "$(only '(hiredis/)?(hiredis|read|async|sds)\.h' '(wire/[a-z_]+|redis/(rconn|sentinel|redis_server)|svipctl/generate(_in)?)\.[ch]' ;
     only '(hiredis/)?(async|adapters/.*)\.h' '-')"
 verdict "libsodium is used for MACs, digests, keys and random numbers" \
-    "$(only 'sodium\.h' 'os/crypto\.c|redis/rkeep\.c|conf/[a-z_]+\.c|control/keys\.c|ipc/rotate\.c|svipd/main\.c|wire/[a-z_]+\.c|svipctl/[a-z_]+\.c')"
+    "$(only 'sodium\.h' 'os/crypto\.c|redis/rkeep\.c|conf/[a-z_]+\.c|control/keys\.c|svipd/main\.c|wire/[a-z_]+\.c|svipctl/[a-z_]+\.c')"
 verdict "only clock.c reads a clock" \
     "$(cd "$src" && grep -rnE '\b(clock_gettime|gettimeofday|time|ev_now|ev_time)[[:space:]]*\(' . |
     grep -E '(clock_gettime|gettimeofday|[^a-z_.>]time|ev_time)[[:space:]]*\(' |

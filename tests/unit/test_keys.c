@@ -17,10 +17,10 @@
 #include <jansson.h>
 #include <sodium.h>
 
+#include "conf/rotate.h"
 #include "control/files.h"
 #include "control/ipc_client.h"
 #include "control/keys.h"
-#include "ipc/rotate.h"
 #include "os/crypto.h"
 #include "os/log.h"
 #include "util/text.h"

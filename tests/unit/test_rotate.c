@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "ipc/rotate.h"
+#include "conf/rotate.h"
 
 enum { NODES = 3 };
 

@@ -7,7 +7,7 @@
 /* cmocka.h needs the four above */
 #include <cmocka.h>
 
-#include "ipc/track_status.h"
+#include "status/track_status.h"
 
 enum { FALL = 3, RISE = 2 };
 

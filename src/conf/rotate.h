@@ -4,8 +4,8 @@
  * drop the old one. The next step follows from the nodes' keys alone, so any node can resume an
  * aborted rotation. Also formats and parses the key lines that nodes exchange. Does no I/O.
  */
-#ifndef IPC_ROTATE_H
-#define IPC_ROTATE_H
+#ifndef CONF_ROTATE_H
+#define CONF_ROTATE_H
 
 #include <svip/settings.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The verdict of a track-script, with its hysteresis. Plain data. */
-#ifndef IPC_TRACK_STATUS_H
-#define IPC_TRACK_STATUS_H
+#ifndef STATUS_TRACK_STATUS_H
+#define STATUS_TRACK_STATUS_H
 
 #include <svip/types.h>
 

@@ -3,8 +3,8 @@
  * The status of one instance's mover on all nodes. A mover is the program that makes the network
  * deliver the VIP to a host. Does no I/O: node/movers.c runs the mover.
  */
-#ifndef IPC_MOVER_STATUS_H
-#define IPC_MOVER_STATUS_H
+#ifndef STATUS_MOVER_STATUS_H
+#define STATUS_MOVER_STATUS_H
 
 #include <svip/core.h>
 

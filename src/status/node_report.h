@@ -3,8 +3,8 @@
  * What a node tells its peers about its Redis, and about what keeps it from holding the VIP. A
  * report may start a probe, but is never the evidence for a failover.
  */
-#ifndef IPC_NODE_REPORT_H
-#define IPC_NODE_REPORT_H
+#ifndef STATUS_NODE_REPORT_H
+#define STATUS_NODE_REPORT_H
 
 #include "slot.h"
 

@@ -3,8 +3,8 @@
  * A master is orphaned if no svipd runs on its host. Its handover cannot be forwarded there, so the
  * node that the operator asks conducts it.
  */
-#ifndef IPC_ORPHAN_H
-#define IPC_ORPHAN_H
+#ifndef STATUS_ORPHAN_H
+#define STATUS_ORPHAN_H
 
 #include "slot.h"
 

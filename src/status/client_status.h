@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* What clients get at the virtual addresses: the results of each node's probes, and their summary.
  * Does no I/O: node/client_probe.c probes. */
-#ifndef IPC_CLIENT_STATUS_H
-#define IPC_CLIENT_STATUS_H
+#ifndef STATUS_CLIENT_STATUS_H
+#define STATUS_CLIENT_STATUS_H
 
 #include <svip/core.h>
 #include <svip/settings.h>

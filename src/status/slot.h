@@ -2,8 +2,8 @@
 /*
  * An instance's settings and status outside the core, as plain data.
  */
-#ifndef IPC_SLOT_H
-#define IPC_SLOT_H
+#ifndef STATUS_SLOT_H
+#define STATUS_SLOT_H
 
 #include <stdio.h>
 #include <string.h>
