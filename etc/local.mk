@@ -63,7 +63,7 @@ role_varsdir = $(examplesdir)/ansible/roles/svipd/vars
 dist_role_vars_DATA = %D%/ansible/roles/svipd/vars/main.yml
 
 dist_pkglibexec_SCRIPTS = %D%/mover-aws %D%/mover-hetzner %D%/stop-or-leave %D%/track-bgp %D%/track-gateway
-dist_pkgdata_DATA = %D%/redis-files.sh
+dist_pkgdata_DATA = %D%/redis-files.sh %D%/shell.sh
 systemdsystemunit_DATA = %D%/svipd.service %D%/svipd-stop.service
 initdir = $(sysconfdir)/init.d
 init_SCRIPTS = %D%/svipd

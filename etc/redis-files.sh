@@ -3,7 +3,7 @@
 # Finds the files of this host's Redis, for the blocks in RUNBOOK.md and OPERATE.md that copy, move or
 # replace them. It must not change a file of Redis, and must fail unless it is sure which they are.
 #
-# The function find_files, in the first block of those pages, reads this file with "set -eu" in force.
+# The function find_files, in shell.sh, reads this file with "set -eu" in force.
 # The shell is interactive, so root's aliases apply, such as rm='rm -i' on RHEL.
 #
 # Given:  R       "redis" or "valkey"
@@ -112,7 +112,7 @@ enter_directory()
 	fi
 	if [[ $live == *'Connection refused'* ]] && systemctl -q is-active "$unit"; then
 		echo "cannot tell that $unit starts this Redis, because it runs, but $R-cli cannot connect:" \
-		    "add its -p or -h to each $R-cli, also in the first block, or set UNIT if you mean another Redis"
+		    "add its -p or -h to each $R-cli and to REDIS_OPTIONS, or set UNIT if you mean another Redis"
 		return 1
 	fi
 

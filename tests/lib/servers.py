@@ -101,10 +101,11 @@ class Server(Machine):
         unit = (Path(program("svipd")).parent / "etc/svipd.service").read_text()
         prefix = self.usr / re.search("ExecStart=/usr/(.*)sbin/svipd", unit)[1]
         for name, source in (("sbin/svipd", program("svipd")), ("sbin/svipctl", program("svipctl")),
-                             ("libexec/svipd/stop-or-leave", REPO / "etc/stop-or-leave"),
-                             ("share/svipd/redis-files.sh", REPO / "etc/redis-files.sh")):
+                             ("libexec/svipd/stop-or-leave", REPO / "etc/stop-or-leave")):
             (prefix / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(source, prefix / name)
+        for script in "shell.sh", "redis-files.sh":  # The manual names the path in the package.
+            write(self.usr / "share/svipd" / script, (REPO / "etc" / script).read_text())
         add_missing_libraries(self.system, self.usr)
         for file, line in (("passwd", f"svipd:x:{UID}:{UID}::/:/usr/sbin/nologin\n"), ("group", f"svipd:x:{UID}:\n")):
             path = self.root / "etc" / file

@@ -2,6 +2,7 @@
 """What the manual says about passwords, the place of svipd's ACL user and multicast, and where its blocks stop."""
 
 import re
+import shutil
 import subprocess
 import textwrap
 
@@ -9,7 +10,7 @@ import netns
 import pytest
 from cluster import REPO, SENTINEL_PORT, server
 from netns import eventually
-from procedures import blocks_of
+from procedures import PREAMBLE, blocks_of
 from servers import recipes
 
 PASSWORD = "a-password-of-this-test"
@@ -100,6 +101,25 @@ def test_the_runbook_repairs_empty_passwords_in_sentinel_conf_where_none_is_need
     c.wait_sentinels()
 
 
+@pytest.mark.quick
+def test_the_first_line_of_the_runbook_prepares_a_shell_on_a_host_without_svipd(make_cluster, tmp_path):
+    c = make_cluster(hosts=1, start=False, probe=False)
+    c.start(svipd=False)
+    for port, password in (6379, "of redis $x"), (SENTINEL_PORT, " of\\sentinel"):
+        with c.redis("h1", port) as r:
+            r.call("ACL", "SETUSER", "admin", "on", f">{password}", "+@all")
+    assert "%D%/shell.sh" in re.search("^dist_pkgdata_DATA.*", (REPO / "etc/local.mk").read_text(), re.M)[0]
+    shutil.copy(REPO / "etc/shell.sh", tmp_path)
+    first_line = PREAMBLE.replace("/usr/share/svipd", str(tmp_path))
+    with netns.inside(c.hosts["h1"].ns):
+        done = run_in_bash(f"""{first_line}
+            echo $R; R={server("cli").removesuffix("-cli")} SENTINEL_OPTIONS='--user admin'
+            (set -eu; $R-cli --user admin ACL WHOAMI; sentinel_cli ACL WHOAMI; find_files)""", "of redis $x\n of\\sentinel\n")
+    product, redis_user, sentinel_user, refusal = done.stdout.strip().splitlines()
+    assert product in ("redis", "valkey") and (redis_user, sentinel_user) == ("admin", "admin"), done
+    assert done.returncode == 1 and refusal.startswith(f"{tmp_path}/redis-files.sh is missing")
+
+
 def readme_step(number, directory):
     """A step of the README's setup, with this directory in place of /etc/svipd."""
     step = next(step for step in (REPO / "README.md").read_text().split("\n\n") if step.startswith(f"# {number}. "))
@@ -133,6 +153,7 @@ pretend() {
 }
 command_not_found_handle() { pretend "$@"; }
 cd() { pretend cd "$@"; }
+.() { pretend . "$@"; }
 read() { pretend read "$@" && declare -g "${@: -1}=typed"; }
 [() { pretend [ "$@"; }
 date() { :; }

@@ -11,6 +11,7 @@ import pytest
 from automatic import call
 from cluster import REPO, Cluster, Instance, server
 from netns import eventually, ip
+from procedures import read_section
 from prose import unwrap_prose
 from resp import Resp
 from servers import built, needs_systemd, recipes
@@ -214,3 +215,18 @@ def test_redis_serves_the_vips_and_stays_off_a_second_network(make_cluster, monk
     successor = wait_for_service(c, but=[holder])
     eventually(lambda: all(subscriber.ended() for subscriber in subscribers), "the idle clients are reset")
     boot_without_sysctl(c, holder, successor)
+
+
+def test_a_new_machine_with_a_copied_bind_listens_at_the_vips_after_replace_a_host(make_cluster):
+    """Takes the two actions of step 4 in the order of the page."""
+    c = make_cluster(kind=TwoNetworks, instances=[Instance(vips=VIPS)])
+    add_vips(c, "h3")
+    c.power_off("h3")
+    c.remove_sysctl_files("h3")
+    c.boot("h3", programs=False)
+    actions = {"#add-only-the-vip-to-bind": add_vips, "systemctl start": TwoNetworks.start_redis}
+    step = read_section("Replace a host").split("\n4. ")[1].split("\n5. ")[0]
+    for words in sorted(actions, key=step.index):
+        actions[words](c, "h3")
+        eventually(lambda: call(c, "h3", "PING"), "Redis runs")
+    assert list_listeners(c, "h3") == {c.address("h3"), "127.0.0.1", *VIPS}

@@ -12,7 +12,7 @@ import pytest
 from automatic import call, info
 from certificates import Authority
 from netns import eventually
-from procedures import (PAGES, PREAMBLE, SAFE, DefaultUserHost, begin, fill, needs_hosts, on_hosts,
+from procedures import (PAGES, SAFE, DefaultUserHost, begin, fill, needs_hosts, on_hosts,
                         served)
 from runbook import (WITHOUT_SAVE, Entry, Redis62Host, export_copy, keep_copy, read_kept_keys,
                      restore, wait_for_files)
@@ -355,19 +355,13 @@ def test_a_copy_stops_if_redis_hides_its_settings_and_saves_elsewhere(make_clust
 
 
 @needs_hosts
-def test_a_copy_says_if_svipd_is_missing_or_too_old(make_cluster):
+def test_a_copy_on_a_host_without_svipd_says_which_file_it_needs(make_cluster, monkeypatch):
     c, host = start_alone(make_cluster, "redis")
-    host.follows("Keep a copy of the data", variables="PATH=/usr/bin", status=1,
-                 says="^svipctl is not in PATH: install svipd on this host first exit")
-
-    host.sh("install -D /bin/true /opt/old/bin/svipctl")  # 1.6.0 has no script beside it.
-    old = {"variables": "PATH=/opt/old/bin:/usr/bin"}
-    script = "/opt/old/share/svipd/redis-files.sh"
-    host.follows("Keep a copy of the data", says=f"^{script} is missing: upgrade svipd", status=1,
-                 **old)
-    WHERE.quote("copy the file from a host that has it")
-    host.sh(f"install -D $(find /usr/share /usr/local -name redis-files.sh) {script}")
-    assert "old" in read_kept_keys(host, keep_copy(host, **old))
+    host.sh("cp /usr/share/svipd/shell.sh /root")
+    monkeypatch.setattr("procedures.PREAMBLE", ". ./shell.sh")
+    host.follows("Keep a copy of the data", says="^/root/redis-files.sh is missing: .* copy that file", status=1)
+    host.sh("cp /usr/share/svipd/redis-files.sh /root")
+    assert "old" in read_kept_keys(host, keep_copy(host))
 
 
 @needs_hosts
@@ -404,12 +398,12 @@ def test_a_copy_that_finds_no_files_lists_those_with_other_names(make_cluster):
 
 
 @needs_hosts
-def test_a_copy_says_if_the_client_needs_another_port(make_cluster, monkeypatch):
+def test_a_copy_says_if_the_client_needs_another_port(make_cluster):
     c, host = start_alone(make_cluster, "redis")
     host.sh("echo port 6400 >>/etc/$R/$R.conf; systemctl restart $R-server")
     host.follows("Keep a copy of the data", says="cannot connect: add its -p", status=1)
-    monkeypatch.setattr("procedures.PREAMBLE", PREAMBLE.replace("$R-cli", "$R-cli -p 6400"))
-    assert "old" in read_kept_keys(host, keep_copy(host, own={"$R-cli": "$R-cli -p 6400"}))
+    copy = keep_copy(host, own={"$R-cli": "$R-cli -p 6400"}, variables="REDIS_OPTIONS='-p 6400'")
+    assert "old" in read_kept_keys(host, copy)
 
 
 @on_hosts
@@ -553,7 +547,7 @@ def test_a_whole_copy_is_restored_while_a_host_is_off(make_cluster, product):
 
 
 @needs_hosts
-def test_a_copy_is_kept_and_read_with_tls(make_cluster, monkeypatch):
+def test_a_copy_is_kept_and_read_with_tls(make_cluster):
     c, host = start_alone(make_cluster, "redis")
     Authority(host.path("/etc/redis"), "tls")
     host.sh("""cd /etc/$R; chown $R tls.*
@@ -562,8 +556,7 @@ def test_a_copy_is_kept_and_read_with_tls(make_cluster, monkeypatch):
                systemctl restart $R-server""")
     host.follows("Keep a copy of the data", says="Redis does not answer", status=1)
 
-    usual = "$R-cli --tls --cacert /etc/redis/tls.crt"
+    usual = "--tls --cacert /etc/redis/tls.crt"
     assert "Add none to a `$R-cli` that has the option `-s`" in PAGES["RUNBOOK.md"]
-    monkeypatch.setattr("procedures.PREAMBLE", PREAMBLE.replace("$R-cli", usual))
-    copy = keep_copy(host, own={"$R-cli": usual})
+    copy = keep_copy(host, own={"$R-cli": f"$R-cli {usual}"}, variables=f"REDIS_OPTIONS='{usual}'")
     assert "old" in read_kept_keys(host, copy)
