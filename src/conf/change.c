@@ -194,29 +194,18 @@ change_text(const struct settings *set, const char *remarks)
 {
 	size_t len;
 	char line[CONF_HEADER_LINE_MAX] = "", *text = NULL, *all = NULL;
-	struct set_instance *instances = calloc((size_t)set->n_instances + 1, sizeof(*instances));
-	FILE *to = instances != NULL ? open_memstream(&text, &len) : NULL;
+	FILE *to = open_memstream(&text, &len);
 	struct settings stored = *set;
 	struct conf_header v;
 
-	/*
-	 * Leave out state-directory and max-data-loss, so that the text stays valid when it is
-	 * moved elsewhere, or read by an older svipd.
-	 */
+	/* Leave out state-directory, so that the text stays valid when it is moved elsewhere. */
 	stored.state_directory[0] = '\0';
-	stored.instance = instances;
 	if (to != NULL) {
-		for (int i = 0; i < set->n_instances; i++) {
-			instances[i] = set->instance[i];
-			instances[i].max_loss_ms = 0;
-			explicit_bzero(instances[i].redis_auth.password, SET_SECRET_MAX);
-		}
 		fputs(remarks, to);
-		conf_write(&stored, CONF_OWN, to);
+		conf_write(&stored, CONF_OWN, CONF_FORM_2, to);
 	}
 	/* Wipe the copy, because it contains the secret keys. */
 	explicit_bzero(&stored, sizeof(stored));
-	free(instances);
 	if (to != NULL && fclose(to) == 0) {
 		conf_header_read(text, len, &v);
 		if (set->serial > 0)

@@ -56,27 +56,24 @@ check_group(struct conf_loader *l)
 
 /* ---- auto-failover ---- */
 
-/*
- * The default of expedite-failover with auto-failover. It is longer than a supervisor needs to
- * restart Redis, and short enough for a failover within 2.5 s.
- */
-enum { AUTO_EXPEDITE_MS = 300 };
-
-/* Applies the defaults that auto-failover implies for handover-on-stop and expedite-failover. */
+/* Without auto-failover, handover-on-stop and expedite-failover are off unless they are set. */
 static void
 check_auto_failover(struct conf_loader *l)
 {
 	const struct conf_value *after = conf_one(&l->global, "auto-failover-after");
 	struct settings *s = l->set;
 
-	if (!s->auto_failover && after != NULL)
-		conf_say(l, CONF_WARNING, after->at, "has no effect without auto-failover = on");
-	if (!s->auto_failover)
+	s->unset.auto_failover = conf_get(&l->global, "auto-failover") == NULL;
+	s->unset.handover_on_stop = conf_get(&l->global, "handover-on-stop") == NULL;
+	s->unset.expedite = conf_get(&l->global, "expedite-failover") == NULL;
+	if (s->auto_failover)
 		return;
-	if (conf_get(&l->global, "handover-on-stop") == NULL)
-		s->handover_on_stop = true;
-	if (conf_get(&l->global, "expedite-failover") == NULL)
-		s->expedite_ms = AUTO_EXPEDITE_MS;
+	if (after != NULL)
+		conf_say(l, CONF_WARNING, after->at, "has no effect without auto-failover = on");
+	if (s->unset.handover_on_stop)
+		s->handover_on_stop = false;
+	if (s->unset.expedite)
+		s->expedite_ms = 0;
 }
 
 static void

@@ -4,6 +4,7 @@
  * Equal settings give equal text, however they were written. Must not print secrets, nor include
  * host-specific values in a digest.
  */
+#include <endian.h>
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
@@ -131,9 +132,34 @@ is_default(const struct conf_key *key, const void *at, const char *value)
 	return strcmp(value, key->standard) == 0;
 }
 
+/*
+ * Returns the text to write for a key whose default svipd 2.0.0 has changed, and `value` for any
+ * other key. `block` is the settings, or an instance. "" leaves the key out.
+ */
+static const char *
+adapt_to_form(const struct conf_key *key, const void *block, enum conf_form form, const char *value)
+{
+	const struct settings *s = block;
+	const struct set_instance *in = block;
+
+	if (strcmp(key->name, "max-data-loss") == 0)
+		return in->max_loss_default || (form == CONF_FORM_1 && in->max_loss_ms == 0)
+		           ? ""
+		           : value;
+	if (form == CONF_FORM_2)
+		return value;
+	if (strcmp(key->name, "auto-failover") == 0)
+		return s->unset.auto_failover || !s->auto_failover ? "" : value;
+	if (strcmp(key->name, "handover-on-stop") == 0)
+		return s->unset.auto_failover && s->unset.handover_on_stop ? "off" : value;
+	if (strcmp(key->name, "expedite-failover") == 0)
+		return s->unset.auto_failover && s->unset.expedite ? "off" : value;
+	return value;
+}
+
 /* Writes the keys of one block. `from` is the settings, or an instance for a vip block. */
 static void
-put_keys(unsigned where, const void *from, enum conf_part part, FILE *to)
+put_keys(unsigned where, const void *from, enum conf_part part, enum conf_form form, FILE *to)
 {
 	char quote;
 	int n;
@@ -146,7 +172,7 @@ put_keys(unsigned where, const void *from, enum conf_part part, FILE *to)
 		if ((key->where & where) == 0 || of_vip != (where == CONF_VIP) ||
 		    key->judge == NULL || key->part > part)
 			continue;
-		value = value_text(key, at, 0, part);
+		value = adapt_to_form(key, from, form, value_text(key, at, 0, part));
 		if (*value == '\0' || (key->omit_default && is_default(key, at, value)))
 			continue;
 		/*
@@ -162,16 +188,16 @@ put_keys(unsigned where, const void *from, enum conf_part part, FILE *to)
 }
 
 void
-conf_write(const struct settings *s, enum conf_part part, FILE *to)
+conf_write(const struct settings *s, enum conf_part part, enum conf_form form, FILE *to)
 {
 	static const struct set_instance *v[SVIP_INSTANCES_MAX];
 
-	put_keys(CONF_GLOBAL, s, part, to);
+	put_keys(CONF_GLOBAL, s, part, form, to);
 	for (unsigned where = CONF_ARP; where <= CONF_TLS && part > CONF_SAFETY; where <<= 1) {
 		if (where == CONF_TLS && s->tls.ca_file[0] == '\0')
 			continue;
 		fprintf(to, "%s {\n", conf_block_name(where));
-		put_keys(where, s, part, to);
+		put_keys(where, s, part, form, to);
 		fputs("}\n", to);
 	}
 	for (int i = 0; i < s->n_instances; i++)
@@ -179,13 +205,14 @@ conf_write(const struct settings *s, enum conf_part part, FILE *to)
 	qsort(v, (size_t)s->n_instances, sizeof(v[0]), instance_order);
 	for (int i = 0; i < s->n_instances; i++) {
 		fprintf(to, "vip \"%s\" {\n", v[i]->name);
-		put_keys(CONF_VIP, v[i], part, to);
+		put_keys(CONF_VIP, v[i], part, form, to);
 		fputs("}\n", to);
 	}
 }
 
 static bool
-digest(const struct settings *s, enum conf_part part, uint8_t out[SVIP_DIGEST_LEN])
+digest(const struct settings *s, enum conf_part part, enum conf_form form,
+    uint8_t out[SVIP_DIGEST_LEN])
 {
 	char *text = NULL;
 	size_t size = 0;
@@ -194,7 +221,7 @@ digest(const struct settings *s, enum conf_part part, uint8_t out[SVIP_DIGEST_LE
 
 	if (to == NULL)
 		return false;
-	conf_write(s, part, to);
+	conf_write(s, part, form, to);
 	ok = fclose(to) == 0 &&
 	     crypto_generichash(out, SVIP_DIGEST_LEN, (const uint8_t *)text, size, NULL, 0) == 0;
 	free(text);
@@ -204,7 +231,15 @@ digest(const struct settings *s, enum conf_part part, uint8_t out[SVIP_DIGEST_LE
 bool
 conf_digests(struct settings *s)
 {
-	return digest(s, CONF_SAFETY, s->digest_safety) && digest(s, CONF_SHARED, s->digest_all);
+	uint8_t effective[SVIP_DIGEST_LEN];
+
+	if (!digest(s, CONF_SAFETY, CONF_FORM_1, s->digest_safety) ||
+	    !digest(s, CONF_SHARED, CONF_FORM_1, s->digest_all) ||
+	    !digest(s, CONF_SHARED, CONF_FORM_2, effective))
+		return false;
+	memcpy(&s->digest_effective, effective, sizeof(s->digest_effective));
+	s->digest_effective = be64toh(s->digest_effective);
+	return true;
 }
 
 /* ---- comparing two canonical texts ---- */

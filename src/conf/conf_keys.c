@@ -66,16 +66,19 @@ static const struct conf_key keys[] = {
 	{ "on-conflict", ANYWHERE, conf_switch, .to = VIP(yield_on_conflict), "defend",
 	    .words = conflict },
 	{ "hold-writes", CONF_GLOBAL, conf_switch, .to = SET(hold_writes), "on", .words = on_off },
-	{ "handover-on-stop", CONF_GLOBAL, conf_switch, .to = SET(handover_on_stop), "off",
+	{ "handover-on-stop", CONF_GLOBAL, conf_switch, .to = SET(handover_on_stop), "on",
 	    .words = on_off },
-	{ "expedite-failover", CONF_GLOBAL, conf_expedite, .to = SET(expedite_ms), "off", 100,
+	/*
+	 * The default is longer than a supervisor needs to restart Redis, and short enough for a
+	 * failover within 2.5 s.
+	 */
+	{ "expedite-failover", CONF_GLOBAL, conf_expedite, .to = SET(expedite_ms), "300ms", 100,
 	    60000 },
-	{ "auto-failover", CONF_GLOBAL, conf_switch, .to = SET(auto_failover), "off",
-	    .words = on_off, .omit_default = true },
+	{ "auto-failover", CONF_GLOBAL, conf_switch, .to = SET(auto_failover), "on",
+	    .words = on_off },
 	{ "auto-failover-after", CONF_GLOBAL, conf_duration, .to = SET(auto_failover_after_ms),
 	    "2s", 1000, 600000, .omit_default = true },
-	{ "max-data-loss", ANYWHERE, conf_expedite, .to = VIP(max_loss_ms), "off", 2000, 3600000,
-	    .omit_default = true },
+	{ "max-data-loss", ANYWHERE, conf_expedite, .to = VIP(max_loss_ms), NULL, 2000, 3600000 },
 	{ "reset-connections", ANYWHERE, conf_switch, .to = VIP(reset_connections), "on",
 	    .words = on_off },
 	{ "observe", CONF_GLOBAL, conf_switch, .to = SET(observe), "off", .words = on_off,

@@ -8,12 +8,25 @@
 #include <string.h>
 
 #include "channel_client.h"
-#include "conf/conf.h"
 #include "os/crypto.h"
 #include "status_json.h"
 #include "util/text.h"
 
 enum { DIFFERENCES_MAX = 200 };
+
+/*
+ * The body of a request for a configuration in CONF_FORM_2, and the first line of the reply. svipd 1
+ * ignores the body, and replies in its own form.
+ */
+static const char form_2_line[] = "form = \"2\"\n";
+
+enum conf_form
+node_query_find_form(const uint8_t *body, size_t len)
+{
+	size_t n = strlen(form_2_line);
+
+	return len >= n && memcmp(body, form_2_line, n) == 0 ? CONF_FORM_2 : CONF_FORM_1;
+}
 
 static void
 put_secret(FILE *to, const char *what, int key, const void *secret, size_t len)
@@ -26,14 +39,16 @@ put_secret(FILE *to, const char *what, int key, const void *secret, size_t len)
 }
 
 char *
-node_query_own_config(const struct settings *set, int key, size_t *len)
+node_query_own_config(const struct settings *set, enum conf_form form, int key, size_t *len)
 {
 	char *text = NULL;
 	FILE *to = open_memstream(&text, len);
 
 	if (to == NULL)
 		return NULL;
-	conf_write(set, CONF_SHARED, to);
+	if (form == CONF_FORM_2)
+		fputs(form_2_line, to);
+	conf_write(set, CONF_SHARED, form, to);
 	for (int i = 0; i < set->keys.n; i++)
 		put_secret(to, text_of("key %d in key-file", i + 1), key, set->keys.key[i].bytes,
 		    SVIP_KEY_LEN);
@@ -107,14 +122,15 @@ node_query_diff(const struct settings *set, const struct settings *here, int nod
 {
 	struct differences found = { .list = json_array() };
 	size_t size;
-	char *own = node_query_own_config(here, 0, &size);
+	char *own = NULL;
 	struct answer a;
 	bool read;
 	json_t *j;
 
-	channel_client_node(set, node, CHANNEL_CONFIG, NULL, 0, &a);
-	read = own != NULL && a.body != NULL &&
-	       conf_compare(own, (char *)a.body, on_difference, &found);
+	channel_client_node(set, node, CHANNEL_CONFIG, form_2_line, strlen(form_2_line), &a);
+	if (a.body != NULL)
+		own = node_query_own_config(here, node_query_find_form(a.body, a.len), 0, &size);
+	read = own != NULL && conf_compare(own, (char *)a.body, on_difference, &found);
 	j = row(set, node, &a, read);
 	json_object_set_new(
 	    j, "same", read ? json_boolean(json_array_size(found.list) == 0) : json_null());

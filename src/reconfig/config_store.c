@@ -138,11 +138,10 @@ config_store_joint_ended(void)
 uint64_t
 config_store_stamp(const struct settings *set)
 {
-	uint64_t safety, all;
+	uint64_t safety;
 
 	memcpy(&safety, set->digest_safety, sizeof(safety));
-	memcpy(&all, set->digest_all, sizeof(all));
-	return safety ^ all ^ set->serial;
+	return safety ^ set->digest_effective ^ set->serial;
 }
 
 static void

@@ -32,7 +32,7 @@ enum {
  * The kinds of message. Requests are below 128; a node answers an unknown one with CHANNEL_REFUSAL.
  */
 enum channel_kind {
-	CHANNEL_CONFIG = 1, /* asks for the node's configuration. No body */
+	CHANNEL_CONFIG = 1, /* asks for the node's configuration. Body: its form */
 	CHANNEL_STAGE,      /* keep this file (the body) until all nodes have agreed */
 	CHANNEL_COMMIT,     /* apply the staged file. Body: its digest */
 	CHANNEL_DISCARD,    /* drop the staged file. Body: its digest */

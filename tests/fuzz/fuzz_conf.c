@@ -126,7 +126,7 @@ canonical(const struct settings *s, size_t *len)
 	FILE *f = open_memstream(&text, len);
 
 	MUST(f != NULL);
-	conf_write(s, CONF_OWN, f);
+	conf_write(s, CONF_OWN, CONF_FORM_2, f);
 	MUST(fclose(f) == 0);
 	return text;
 }
@@ -144,7 +144,7 @@ check_canonical(const struct settings *s)
 		fprintf(stderr, "%s\n%s\n", text, report.n > 0 ? report.message[0].text : "");
 	MUST(again != NULL);
 	MUST(memcmp(again->digest_safety, s->digest_safety, SVIP_DIGEST_LEN) == 0);
-	MUST(memcmp(again->digest_all, s->digest_all, SVIP_DIGEST_LEN) == 0);
+	MUST(again->digest_effective == s->digest_effective);
 	text_again = canonical(again, &len_again);
 	if (len != len_again || memcmp(text, text_again, len) != 0)
 		fprintf(stderr, "%s\n%s\n", text, text_again);

@@ -243,7 +243,7 @@ def namespaces():
 def make_cluster(request, namespaces):
     """make_cluster(**options) -> a Cluster with a network and a prober; start=False: no programs yet.
 
-    It has the recommended `auto-failover = on`, unless it runs a release or the test is marked `auto_failover_off`.
+    It has `auto-failover = on`, unless it runs a release or the test is marked `auto_failover_off`.
     At the end of the test every cluster is checked: never two holders, never two answerers, nothing has crashed.
     """
     made = request.node.clusters = []

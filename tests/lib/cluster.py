@@ -381,6 +381,7 @@ class Cluster:
             "nodes": quoted(self.address(n) for n in self.nodes),
             "key-file": f'"{self.dir}/key"',
             "lease": f'"{int(self.lease * 1000)}ms"',
+            "auto-failover": '"off"',  # make_cluster() turns it on; None leaves the line out
             **self.settings,
             **{k.replace("_", "-"): v for k, v in settings.items()},
         }
@@ -730,7 +731,7 @@ class Cluster:
     def await_offsets(self):
         """Gives the nodes time to learn the master's offset, without which auto-failover leaves a dead master to Sentinel. Some
         setups never learn it, so this cannot fail; with a short down-after-milliseconds it makes no difference."""
-        if self.settings.get("auto-failover", "").strip('"') != "on" or self.down_after <= 3000:
+        if self.settings.get("auto-failover", "off") in ("off", '"off"') or self.down_after <= 3000:
             return
         end = now() + 3
         for name in self.nodes:

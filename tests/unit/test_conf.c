@@ -489,8 +489,9 @@ the_summary_follows_the_settings(void **state)
 		{ BASE_TEXT, "within 2s, unless all other nodes consent\n" },
 		{ BASE_TEXT "on-quorum-loss = release", "within 2s\n" },
 		{ BASE_TEXT "on-quorum-loss = hold", "only if a Sentinel contradicts it\n" },
-		{ BASE_TEXT, "after Sentinel's timeout (auto-failover is off)\n" },
-		{ BASE_TEXT "auto-failover = on", "within seconds (auto-failover is on)\n" },
+		{ BASE_TEXT "auto-failover = off",
+		    "after Sentinel's timeout (auto-failover is off)\n" },
+		{ BASE_TEXT, "within seconds (auto-failover is on)\n" },
 		{ BASE_TEXT "lease = 3s", "waits at most 3.1 s" },
 	};
 

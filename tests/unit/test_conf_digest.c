@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Canonical form and digests; keys, sample and manual page agree. */
+#include <sodium.h>
+
 #include "conf/change.h"
 #include "conf/conf_in.h"
 #include "conf_temp.h"
@@ -14,7 +16,7 @@ canonical(const struct settings *s)
 	FILE *f = open_memstream(&text, &size);
 
 	assert_non_null(f);
-	conf_write(s, CONF_OWN, f);
+	conf_write(s, CONF_OWN, CONF_FORM_2, f);
 	assert_int_equal(fclose(f), 0);
 	return text;
 }
@@ -26,7 +28,7 @@ difference(const char *a, const char *b)
 {
 	struct settings *x = load_ok(a), *y = load_ok(b);
 	bool safety = memcmp(x->digest_safety, y->digest_safety, SVIP_DIGEST_LEN) != 0;
-	bool all = memcmp(x->digest_all, y->digest_all, SVIP_DIGEST_LEN) != 0;
+	bool all = x->digest_effective != y->digest_effective;
 
 	settings_free(x);
 	settings_free(y);
@@ -141,7 +143,7 @@ the_canonical_form_is_read_as_the_same(void **state)
 	again = load_ok(first);
 	second = canonical(again);
 	assert_string_equal(first, second);
-	assert_memory_equal(s->digest_all, again->digest_all, SVIP_DIGEST_LEN);
+	assert_true(s->digest_effective == again->digest_effective);
 	assert_memory_equal(s->digest_safety, again->digest_safety, SVIP_DIGEST_LEN);
 	assert_string_equal(again->sentinel_auth.password, "s3cret");
 	free(first);
@@ -234,7 +236,6 @@ sample_with(const char *lines)
 	char *text = source_read("etc/svipd.conf"), *all;
 	struct settings *s;
 
-	*strstr(text, "auto-failover = ") = '#';
 	assert_true(asprintf(&all, "%s%s\n", text, lines) > 0);
 	s = load_on(all, NULL);
 	assert_non_null(s);
@@ -244,45 +245,90 @@ sample_with(const char *lines)
 }
 
 static void
-auto_failover_changes_two_defaults_and_only_then_the_digest(void **state)
+auto_failover_is_on_by_default_and_changes_two_other_defaults(void **state)
 {
-	struct settings *none = sample_with(""), *on = sample_with("auto-failover = on"),
-	                *off = sample_with("auto-failover = off auto-failover-after = 2000ms"),
-	                *own = sample_with(
-	                    "auto-failover = on handover-on-stop = off expedite-failover = off");
+	struct settings *none = sample_with(""), *off = sample_with("auto-failover = off"),
+	                *own = sample_with("handover-on-stop = off expedite-failover = off");
 
-	assert_true(!none->auto_failover);
-	assert_true(!none->handover_on_stop && none->expedite_ms == 0);
-	assert_true(on->handover_on_stop && on->expedite_ms == 300);
-	assert_true(!own->handover_on_stop && own->expedite_ms == 0);
-	assert_memory_equal(none->digest_all, off->digest_all, SVIP_DIGEST_LEN);
-	assert_memory_not_equal(none->digest_all, own->digest_all, SVIP_DIGEST_LEN);
-	assert_memory_equal(none->digest_safety, on->digest_safety, SVIP_DIGEST_LEN);
+	assert_true(none->auto_failover && none->handover_on_stop && none->expedite_ms == 300);
+	assert_true(!off->auto_failover && !off->handover_on_stop && off->expedite_ms == 0);
+	assert_true(own->auto_failover && !own->handover_on_stop && own->expedite_ms == 0);
 	settings_free(none);
-	settings_free(on);
 	settings_free(off);
 	settings_free(own);
 }
 
 static void
-max_data_loss_is_compared_if_set_and_never_stored_for_an_older_release(void **state)
+a_default_differs_from_off_but_is_safe_beside_it(void **state)
 {
-	struct settings *none = sample_with(""), *off = sample_with("max-data-loss = off"),
-	                *on = sample_with("auto-failover = on"),
-	                *set = sample_with("auto-failover = on max-data-loss = 1m");
-	char *stored = change_text(set, "");
+	assert_string_equal(difference(BASE_TEXT, BASE_TEXT "auto-failover = on"), "");
+	assert_string_equal(difference(BASE_TEXT, BASE_TEXT "auto-failover = off"), "a");
+	assert_string_equal(difference(BASE_TEXT, BASE_TEXT "handover-on-stop = off"), "a");
+	assert_string_equal(difference(BASE_TEXT, BASE_TEXT "expedite-failover = off"), "a");
+	assert_string_equal(difference(BASE_TEXT, BASE_TEXT "max-data-loss = off"), "a");
+	assert_string_equal(difference(BASE_TEXT, BASE_TEXT "max-data-loss = 1m"), "a");
+}
 
-	assert_true(off->instance[0].max_loss_ms == 0 && set->instance[0].max_loss_ms == 60000);
-	assert_memory_equal(none->digest_all, off->digest_all, SVIP_DIGEST_LEN);
-	assert_memory_not_equal(on->digest_all, set->digest_all, SVIP_DIGEST_LEN);
-	assert_memory_equal(none->digest_safety, set->digest_safety, SVIP_DIGEST_LEN);
-	assert_non_null(strstr(stored, "vip "));
-	assert_null(strstr(stored, "max-data-loss"));
-	free(stored);
-	settings_free(none);
-	settings_free(off);
-	settings_free(on);
-	settings_free(set);
+/* The values are the first bytes of what svipd 1.6.2 computes. */
+static void
+a_file_keeps_the_digest_that_it_has_in_1_6_2(void **state)
+{
+	static const struct {
+		const char *lines, *digest;
+	} files[] = {
+		{ "", "d655535a6e908361" },
+		{ "auto-failover = off", "d655535a6e908361" },
+		{ "auto-failover = on", "e39de422a73e0b3f" },
+		{ "expedite-failover = 300ms", "aeeae9d773b21f42" },
+		{ "expedite-failover = off", "d655535a6e908361" },
+		{ "handover-on-stop = on", "effca4dcaad96cf2" },
+		{ "auto-failover = on handover-on-stop = off", "a663eb8d37c24900" },
+		{ "auto-failover-after = 5s", "5a591ff2edd1736d" },
+		{ "observe = on", "c2aa511646a060a7" },
+		{ "max-data-loss = off", "d655535a6e908361" },
+		{ "max-data-loss = 10s", "ea13d48db40c9c94" },
+		{ "auto-failover = on max-data-loss = off", "e39de422a73e0b3f" },
+	};
+
+	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+		struct settings *s =
+		    load_on(text_of("cluster = cache key-file = /etc/svipd/key\n"
+		                    "sentinels = { 10.0.0.11, 10.0.0.12, 10.0.0.13 }\n"
+		                    "nodes = { 10.0.0.11, 10.0.0.12, 10.0.0.13 }\n%s\n" VIP_TEXT,
+		                files[i].lines),
+		        NULL);
+		char hex[17];
+
+		assert_non_null(s);
+		sodium_bin2hex(hex, sizeof(hex), s->digest_all, 8);
+		if (strcmp(hex, files[i].digest) != 0)
+			fail_msg("\"%s\" has the digest %s", files[i].lines, hex);
+		settings_free(s);
+	}
+}
+
+static void
+a_stored_configuration_keeps_the_default_of_max_data_loss_apart_from_off(void **state)
+{
+	static const struct {
+		const char *line;
+		svip_ms limit_ms;
+		bool is_default;
+	} files[] = { { "", 0, true }, { "max-data-loss = off", 0, false },
+		{ "max-data-loss = 1m", 60000, false } };
+
+	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+		struct settings *s = sample_with(files[i].line), *stored;
+		char *text = change_text(s, "");
+
+		stored = load_on(text, NULL);
+		assert_non_null(stored);
+		assert_int_equal(stored->instance[0].max_loss_ms, files[i].limit_ms);
+		assert_int_equal(stored->instance[0].max_loss_default, files[i].is_default);
+		free(text);
+		settings_free(stored);
+		settings_free(s);
+	}
 }
 
 static void
@@ -301,8 +347,6 @@ sample_configuration_shows_keys_with_their_defaults(void **state)
 		snprintf(line, sizeof(line), "%s%s ", indent, keys[i].name);
 		if (strstr(text, line) == NULL)
 			continue; /* the manual has it */
-		if (strcmp(keys[i].name, "auto-failover") == 0)
-			continue; /* off for existing files, on for new ones */
 		shown++;
 		snprintf(line, sizeof(line), "%s%s = %s%s%s\n", indent, keys[i].name,
 		    quoted ? "\"" : "", keys[i].standard == NULL ? "" : keys[i].standard,
@@ -377,9 +421,11 @@ main(void)
 		cmocka_unit_test(certificates_are_shown_but_not_compared),
 		cmocka_unit_test(digests_and_ids_keep_their_values),
 		cmocka_unit_test(sample_configuration_is_valid),
-		cmocka_unit_test(auto_failover_changes_two_defaults_and_only_then_the_digest),
+		cmocka_unit_test(auto_failover_is_on_by_default_and_changes_two_other_defaults),
+		cmocka_unit_test(a_default_differs_from_off_but_is_safe_beside_it),
+		cmocka_unit_test(a_file_keeps_the_digest_that_it_has_in_1_6_2),
 		cmocka_unit_test(
-		    max_data_loss_is_compared_if_set_and_never_stored_for_an_older_release),
+		    a_stored_configuration_keeps_the_default_of_max_data_loss_apart_from_off),
 		cmocka_unit_test(sample_configuration_shows_keys_with_their_defaults),
 		cmocka_unit_test(defaults_of_the_table_are_the_defaults),
 		cmocka_unit_test(the_manual_page_has_every_key_with_its_default),

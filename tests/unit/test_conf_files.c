@@ -325,7 +325,7 @@ a_blocks_login_is_stored_without_its_password_and_is_no_matter_of_safety(void **
 	text = change_text(own, "");
 	assert_null(strstr(text, "hush-hush"));
 	stored = load_ok(text);
-	assert_memory_equal(stored->digest_all, own->digest_all, SVIP_DIGEST_LEN);
+	assert_true(stored->digest_effective == own->digest_effective);
 	assert_string_equal(set_redis_auth(stored, &stored->instance[1])->password, "hush-hush");
 	free(text);
 	settings_free(none);

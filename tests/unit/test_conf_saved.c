@@ -310,7 +310,7 @@ written(const struct settings *s, enum conf_part part)
 	FILE *f = open_memstream(&text, &size);
 
 	assert_non_null(f);
-	conf_write(s, part, f);
+	conf_write(s, part, CONF_FORM_2, f);
 	assert_int_equal(fclose(f), 0);
 	return text;
 }
@@ -351,7 +351,7 @@ whatever_is_written_reads_back_the_same(void **state)
 		assert_string_equal(s->instance[0].scripts.any,
 		    again->instance[1].scripts.any[0] != '\0' ? again->instance[0].scripts.any
 		                                              : "");
-		assert_memory_equal(s->digest_all, again->digest_all, SVIP_DIGEST_LEN);
+		assert_true(s->digest_effective == again->digest_effective);
 		free(first);
 		free(second);
 		first = written(s, CONF_SHARED);
