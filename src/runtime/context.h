@@ -18,7 +18,7 @@ struct daemon_options {
 	const char *file;   /* configuration */
 	const char *socket; /* control socket */
 	const char *pidfile;
-	bool foreground, test, clean;
+	bool foreground, test, clean, password_files;
 	bool level_given; /* -l was given, and overrides log-level in the file */
 	enum set_loglevel level;
 	/* Distinguishes this svipd from others on the same host (daemonise_id()). */

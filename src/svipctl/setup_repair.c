@@ -63,7 +63,7 @@ setup_repair_print_tls_copy(const struct setup_files *all, const char *path, con
 	        escape_replacement(copy), quote));
 }
 
-/* The name of the copy ends in ".password", too, so that the copy step brings it to the others. */
+/* The copy is beside svipd.conf, too, so that the copy step brings it to the other hosts. */
 void
 setup_repair_print_password_copy(const struct setup_files *all, const struct setup_file *file)
 {

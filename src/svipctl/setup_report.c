@@ -114,9 +114,8 @@ print_copy_step(const struct generate_found *f, const struct setup_files *files)
 	key = text_shell(text_of("%s/key", files->directory));
 	printf("; do\n  ssh $host %s <%s &&\n",
 	    text_shell(text_of("test ! -e %s || cmp - %s", key, key)), key);
-	printf("  tar -C %s --no-recursion -ch . svipd.conf key \\\n"
-	       "    $(grep -o '[^/]*\\.password' %s | sort -u) |\n",
-	    directory, text_shell(text_of("%s/svipd.conf", files->directory)));
+	printf("  tar -C %s --no-recursion -ch . svipd.conf key $(svipd --password-files%s) |\n",
+	    directory, format_file_option(files));
 	printf("  ssh $host %s ||\n",
 	    text_shell(text_of("mkdir -p %s && tar -C %s -xp", directory, directory)));
 	printf("  { echo \"not copied to $host\"; trap 'exit 1' EXIT; }\ndone)\n");

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * `svipd -t`: reads the configuration as the service would at its start. Must not fail for a
- * configuration with which the service starts, because the init scripts rely on it.
+ * configuration with which the service starts, because the init scripts rely on it. `svipd -P`
+ * lists the password files that must be copied with it.
  */
 #include "config_test.h"
 
@@ -12,6 +13,7 @@
 
 #include "conf/conf.h"
 #include "os/priv.h"
+#include "util/text.h"
 
 /*
  * Returns true if the service starts as its own user, which it does under systemd. Other init
@@ -74,6 +76,45 @@ config_test(const char *file, const char *service_file)
 		printf("%s: warning: " NOT_HERE ": svipd would wait for it; %s\n", file,
 		    host_advice(set));
 	conf_summary(set, stdout);
+	settings_free(set);
+	return 0;
+}
+
+static bool
+is_in_same_directory(const char *a, const char *b)
+{
+	return is_same_file(text_of("%.*s.", (int)(basename(a) - a), a),
+	    text_of("%.*s.", (int)(basename(b) - b), b));
+}
+
+/* Numbers the logins: Sentinel's, the common one of Redis, and then those of the vip blocks. */
+static const char *
+get_password_file(const struct settings *set, int login)
+{
+	if (login == 0)
+		return set->sentinel_auth.file;
+	return login == 1 ? set->redis_auth.file : set->instance[login - 2].redis_auth.file;
+}
+
+int
+config_list_password_files(const char *file)
+{
+	static struct conf_report report;
+	struct settings *set = host_load(file, NULL, &report);
+
+	if (set == NULL) {
+		conf_report_print(&report, stderr, stderr);
+		return 1;
+	}
+	for (int login = 0; login < 2 + set->n_instances; login++) {
+		const char *path = get_password_file(set, login);
+		int first = 0;
+
+		while (strcmp(get_password_file(set, first), path) != 0)
+			first++;
+		if (first == login && path[0] != '\0' && is_in_same_directory(path, file))
+			puts(basename(path));
+	}
 	settings_free(set);
 	return 0;
 }

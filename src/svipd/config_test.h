@@ -11,4 +11,10 @@
  */
 int config_test(const char *file, const char *service_file);
 
+/*
+ * Implements svipd -P. Prints the name of each password file that the configuration uses, and that
+ * is in its own directory, on a line of its own. `file` is absolute. Returns the exit status.
+ */
+int config_list_password_files(const char *file);
+
 #endif

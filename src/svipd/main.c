@@ -49,7 +49,7 @@ enum {
 static void
 usage(FILE *out)
 {
-	fputs("usage: svipd [-ntc] [-f FILE] [-p PIDFILE] [-s SOCKET] [-l LEVEL] | -V | -h\n"
+	fputs("usage: svipd [-ntcP] [-f FILE] [-p PIDFILE] [-s SOCKET] [-l LEVEL] | -V | -h\n"
 	      "\n"
 	      "Keeps a virtual IP address on the host whose Redis a majority of the\n"
 	      "Sentinels names as master.\n"
@@ -57,6 +57,7 @@ usage(FILE *out)
 	      "  -f, --file FILE        configuration (" DEFAULT_FILE ")\n"
 	      "  -n, --foreground       stay in the foreground, log to stderr\n"
 	      "  -t, --test             check the configuration and exit: 0 valid, 1 not\n"
+	      "  -P, --password-files   list the password files beside FILE, and exit\n"
 	      "  -c, --clean            clean up after a killed svipd and exit\n"
 	      "  -p, --pidfile PIDFILE  (" DEFAULT_PIDFILE ")\n"
 	      "  -s, --socket SOCKET    for svipctl (" DEFAULT_SOCKET ")\n"
@@ -90,6 +91,7 @@ read_options(int argc, char **argv, struct daemon_options *o)
 		{ "file", required_argument, NULL, 'f' },
 		{ "foreground", no_argument, NULL, 'n' },
 		{ "test", no_argument, NULL, 't' },
+		{ "password-files", no_argument, NULL, 'P' },
 		{ "clean", no_argument, NULL, 'c' },
 		{ "pidfile", required_argument, NULL, 'p' },
 		{ "socket", required_argument, NULL, 's' },
@@ -103,7 +105,7 @@ read_options(int argc, char **argv, struct daemon_options *o)
 	*o = (struct daemon_options){
 		.file = DEFAULT_FILE, .socket = DEFAULT_SOCKET, .pidfile = DEFAULT_PIDFILE
 	};
-	while ((c = getopt_long(argc, argv, "f:ntcp:s:l:Vh", options, NULL)) != -1) {
+	while ((c = getopt_long(argc, argv, "f:ntPcp:s:l:Vh", options, NULL)) != -1) {
 		switch (c) {
 		case 'f':
 			o->file = optarg;
@@ -113,6 +115,9 @@ read_options(int argc, char **argv, struct daemon_options *o)
 			break;
 		case 't':
 			o->test = true;
+			break;
+		case 'P':
+			o->password_files = true;
 			break;
 		case 'c':
 			o->clean = o->foreground = true;
@@ -419,6 +424,8 @@ main(int argc, char **argv)
 	make_absolute(&o->pidfile);
 	if (o->test)
 		return printed(config_test(o->file, DEFAULT_FILE));
+	if (o->password_files)
+		return printed(config_list_password_files(o->file));
 	guess_server();
 	umask(S_IWGRP | S_IWOTH);
 	signal(SIGPIPE, SIG_IGN);

@@ -94,8 +94,9 @@ class Setup:
         """Runs the step that setup has printed. Here, ssh runs its command with the other host's
         directory mounted, and reaches only the cluster's nodes."""
         step = re.search(r"^svipd -t.*?^done\)", done.stdout, re.S | re.M)[0]
+        svipd = shlex.quote(program("svipd"))
         return self.run_script(f"""
-            svipd() {{ {shlex.quote(program("svipd"))} "$@" >/dev/null; }}
+            svipd() {{ if [ $1 = -t ]; then {svipd} "$@" >/dev/null; else {svipd} "$@"; fi; }}
             ssh() {{
                 case $1 in {"|".join(map(self.c.address, self.c.nodes))}) ;; *) return 255 ;; esac
                 mkdir -p {self.c.dir}/$1

@@ -196,7 +196,7 @@ def steps_after_a_failure(directory, block):
     block = re.sub(r"(?<!\S)\./bootstrap", "bootstrap", block)
     block = re.sub(r"(while|until) .*; do sleep 1; done", ":", block)  # A failed condition is no error.
     block = re.sub(r"(for host in \S+) [^;]*", r"\1", block)  # One host's failure does not concern the next.
-    block = re.sub(r"\$\((sudo )?grep .*?\)|</etc/svipd/key", "", block)  # A cluster need not have a password.
+    block = re.sub(r"\$\((sudo )?svipd --password-files\)|</etc/svipd/key", "", block)  # A cluster need not have a password.
     for variant in {re.sub(r"\bif .*?; then", f"if {answer}; then", block) for answer in ("true", "false")}:
         commands = paste(directory, variant)
         for n, command in enumerate(commands):
