@@ -71,6 +71,10 @@ local f = {
 	lack_incarnation = ProtoField.uint64("svip.lack.incarnation", "Peer's incarnation", base.HEX),
 	lack_offset = ProtoField.uint64("svip.lack.offset", "Replication offset"),
 	lack_flags = ProtoField.uint64("svip.lack.flags", "Flags", base.HEX),
+	conflict = ProtoField.none("svip.conflict", "Address conflict"),
+	conflict_high = ProtoField.bytes("svip.conflict.high", "Address, first half"),
+	conflict_low = ProtoField.bytes("svip.conflict.low", "Address, second half"),
+	conflict_mac = ProtoField.ether("svip.conflict.mac", "Other machine"),
 	request = ProtoField.none("svip.request", "Requested failover"),
 	request_epoch = ProtoField.uint64("svip.request.epoch", "Epoch"),
 	request_id = ProtoField.uint32("svip.request.id", "Id", base.HEX),
@@ -194,6 +198,14 @@ local function steering(tree, b, at)
 	return at + INSTANCE
 end
 
+local function conflict(tree, b, at)
+	local t = tree:add(f.conflict, b(at, INSTANCE))
+	t:add(f.conflict_high, b(at + 24, 8))
+	t:add(f.conflict_low, b(at + 40, 8))
+	t:add(f.conflict_mac, b(at + 48, 6))
+	return at + INSTANCE
+end
+
 local function request(tree, b, at)
 	local t = tree:add(f.request, b(at, INSTANCE))
 	t:add(f.request_epoch, b(at + 24, 8))
@@ -221,6 +233,8 @@ local function instance(tree, b, at, last)
 		return numbers(tree, b, at, "replica", { "keys", "history", "offset", "flags" })
 	elseif derived(id, "746f6f7374616c65") then
 		return numbers(tree, b, at, "lack", { "ms", "incarnation", "offset", "flags" })
+	elseif derived(id, "636f6e666c696374") then
+		return conflict(tree, b, at)
 	elseif derived(id, "666f6c6c6f777570") then
 		return request(tree, b, at)
 	elseif derived(id, "7772697465656e64") then

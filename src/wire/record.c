@@ -5,6 +5,10 @@
  */
 #include "record.h"
 
+#include <string.h>
+
+#include "cursor.h"
+
 enum { WRITE_END_PRESENT = 1 << 0, WRITE_END_FINAL = 1 << 1, WRITE_END_RATE_SHIFT = 2 };
 
 enum {
@@ -48,6 +52,7 @@ record_id(enum record_kind kind, uint64_t id)
 		[RECORD_CHANGES] = 0x6d6f646966696564u,   /* "modified" */
 		[RECORD_REPLICA] = 0x6f776e7265646973u,   /* "ownredis" */
 		[RECORD_LACK] = 0x746f6f7374616c65u,      /* "toostale" */
+		[RECORD_CONFLICT] = 0x636f6e666c696374u,  /* "conflict" */
 	};
 
 	return id ^ masks[kind];
@@ -201,6 +206,38 @@ get_lack(const struct fields *f, struct record_lack *l)
 	return true;
 }
 
+/* The 1 after each half of the address keeps the heartbeat's encoder from clearing that half. */
+static struct fields
+put_conflict(const struct record_conflict *conflict)
+{
+	uint8_t bytes[24] = { 0 };
+	struct fields f = { .at32 = 1 };
+	struct cursor c;
+
+	svip_addr_to6(&conflict->addr, bytes);
+	memcpy(&bytes[16], conflict->mac, sizeof(conflict->mac));
+	cursor_read(&c, bytes, sizeof(bytes));
+	f.at24 = cursor_get64(&c);
+	f.at40 = cursor_get64(&c);
+	f.at48 = cursor_get64(&c) | 1;
+	return f;
+}
+
+static bool
+get_conflict(const struct fields *f, struct record_conflict *conflict)
+{
+	uint8_t bytes[24];
+	struct cursor c;
+
+	cursor_write(&c, bytes, sizeof(bytes));
+	cursor_put64(&c, f->at24);
+	cursor_put64(&c, f->at40);
+	cursor_put64(&c, f->at48);
+	conflict->addr = svip_addr_from6(bytes);
+	memcpy(conflict->mac, &bytes[16], sizeof(conflict->mac));
+	return f->at32 != 0 && f->at48 != 0;
+}
+
 struct hb_instance
 record_encode(const struct record *r, uint64_t instance_id)
 {
@@ -228,6 +265,9 @@ record_encode(const struct record *r, uint64_t instance_id)
 		break;
 	case RECORD_LACK:
 		f = put_lack(&r->lack);
+		break;
+	case RECORD_CONFLICT:
+		f = put_conflict(&r->conflict);
 		break;
 	case RECORD_KINDS:
 		break;
@@ -261,6 +301,8 @@ record_decode(enum record_kind kind, const struct hb_instance *in, struct record
 		return get_replica(&f, &r->replica);
 	case RECORD_LACK:
 		return get_lack(&f, &r->lack);
+	case RECORD_CONFLICT:
+		return get_conflict(&f, &r->conflict);
 	case RECORD_KINDS:
 		break;
 	}

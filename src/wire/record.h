@@ -21,6 +21,7 @@ enum record_kind {
 	RECORD_CHANGES, /* must come after RECORD_POSITION, because kinds are sent in this order */
 	RECORD_REPLICA,
 	RECORD_LACK,
+	RECORD_CONFLICT,
 	RECORD_KINDS
 };
 
@@ -94,6 +95,12 @@ struct record_lack {
 	bool everything;
 };
 
+/* The sender has just seen another machine answer for a virtual address. */
+struct record_conflict {
+	struct svip_addr addr;
+	uint8_t mac[6];
+};
+
 struct record {
 	enum record_kind kind;
 	union {
@@ -104,6 +111,7 @@ struct record {
 		struct record_changes changes;
 		struct record_replica replica;
 		struct record_lack lack;
+		struct record_conflict conflict;
 	};
 };
 

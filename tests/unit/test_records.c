@@ -57,6 +57,11 @@ the_layouts_are_those_of_the_protocol(void **state)
 		    0x6f776e7265647973, { 9, 0xabd, 4711, 0xb } },
 		{ { RECORD_LACK, .lack = { 0xdef, 4711, 7000, true } }, 0x746f6f7374617c65,
 		    { 7000, 0xdef, 4711, 3 } },
+		{ { RECORD_CONFLICT,
+		      .conflict = { { 4, 32, { 10, 0, 0, 50 } }, { 2, 0, 0, 0, 0, 9 } } },
+		    0x636f6e666c697374, { 0, 1, 0xffff0a000032, 0x0200000000090001 } },
+		{ { RECORD_CONFLICT, .conflict = { { 6, 128, { 0xfd, [15] = 0x50 } }, { 0 } } },
+		    0x636f6e666c697374, { 0xfd00000000000000, 1, 0x50, 1 } },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
