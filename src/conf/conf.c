@@ -192,12 +192,13 @@ keep_warnings(struct settings *s, const struct conf_report *report)
 	}
 }
 
-struct settings *
-conf_load(const char *file, const struct conf_host *host, struct conf_report *report)
+static struct settings *
+load(const char *file, const int *draft, const struct conf_host *host, struct conf_report *report)
 {
 	struct conf_loader l = {
 		.report = report,
 		.host = host,
+		.draft = draft,
 		.global = { .where = CONF_GLOBAL, .title = "" },
 		.arp = { .where = CONF_ARP, .title = "" },
 		.tls = { .where = CONF_TLS, .title = "" },
@@ -234,6 +235,18 @@ conf_load(const char *file, const struct conf_host *host, struct conf_report *re
 	}
 	keep_warnings(l.set, report);
 	return l.set;
+}
+
+struct settings *
+conf_load(const char *file, const struct conf_host *host, struct conf_report *report)
+{
+	return load(file, NULL, host, report);
+}
+
+struct settings *
+conf_load_draft(const char *file, int fd, struct conf_report *report)
+{
+	return load(file, &fd, NULL, report);
 }
 
 void

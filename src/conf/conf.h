@@ -77,6 +77,12 @@ struct settings *conf_load(
     const char *file, const struct conf_host *host, struct conf_report *report);
 
 /*
+ * Like conf_load() without a host, but as if the file contained the text that it reads from fd. It
+ * waits for the end of that text.
+ */
+struct settings *conf_load_draft(const char *file, int fd, struct conf_report *report);
+
+/*
  * Returns false if the settings, loaded for a host, have the user "nobody" only because the file
  * names no user and the user "svipd" has not been created yet.
  */

@@ -63,11 +63,16 @@ static const char *
 read_text(struct conf_loader *l, struct conf_file *f)
 {
 	const char *why;
-	struct stat st;
+	struct stat st = { 0 };
 	long n;
 
 	f->text = malloc(2 * (CONF_SIZE_MAX + 1));
-	n = f->text == NULL ? -ENOMEM : conf_slurp(f->name, f->text, CONF_SIZE_MAX, &st);
+	if (f->text == NULL)
+		n = -ENOMEM;
+	else if (f == l->file && l->draft != NULL)
+		n = slurp(*l->draft, f->text, CONF_SIZE_MAX);
+	else
+		n = conf_slurp(f->name, f->text, CONF_SIZE_MAX, &st);
 	if (n == -EFBIG)
 		return text_of("is larger than %d bytes", CONF_SIZE_MAX);
 	if (n == -EINVAL)

@@ -137,6 +137,7 @@ struct conf_file {
 struct conf_loader {
 	struct conf_report *report;
 	const struct conf_host *host; /* NULL: nothing about this host is looked at */
+	const int *draft;             /* a descriptor to read in place of the first file, or NULL */
 	int n_files;
 	struct conf_file file[CONF_FILES_MAX];
 	struct conf_block global, arp, tls, *vip;
