@@ -26,7 +26,7 @@ enum {
 
 /*
  * The sources of the replies. The functions must not block for long. If one has no result, the
- * previous result is served.
+ * previous result is served, unless the main process hangs.
  */
 struct http_source {
 	/* Returns the metrics as a malloc'd text, which http.c frees, or NULL if there are none. */
