@@ -5,6 +5,7 @@
  */
 #include "tls.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -18,12 +19,21 @@
 
 /* The reason for the last failure: a few words and the longest host. */
 static char text[SVIP_TEXT_MAX + 32];
-static enum conn_error code;
+static enum tls_fault fault;
+static X509 *misnamed; /* the last certificate that was for another name; owned */
+
+enum tls_fault
+tls_error_fault(void)
+{
+	return fault;
+}
 
 enum conn_error
 tls_error_code(void)
 {
-	return code;
+	if (fault == TLS_FAULT_UNSUPPORTED)
+		return CONN_ERROR_TLS_UNSUPPORTED;
+	return fault == TLS_FAULT_OWN_EXPIRED ? CONN_ERROR_TLS_OWN_EXPIRED : CONN_ERROR_TLS;
 }
 
 const char *
@@ -131,6 +141,58 @@ print_names(BIO *to, X509 *cert)
 		X509_NAME_print_ex(to, X509_get_subject_name(cert), 0, XN_FLAG_ONELINE);
 }
 
+/* Returns true if the name is a DNS name or an IP address, and then copies it. */
+static bool
+copy_alternative_name(const GENERAL_NAME *name, char out[SVIP_HOST_MAX])
+{
+	int type;
+	const ASN1_STRING *value = GENERAL_NAME_get0_value(name, &type);
+	int len = type == GEN_DNS || type == GEN_IPADD ? ASN1_STRING_length(value) : 0;
+
+	if (type == GEN_DNS) {
+		svip_clean(
+		    (const char *)ASN1_STRING_get0_data(value), (size_t)len, out, SVIP_HOST_MAX);
+		return true;
+	}
+	return (len == 4 || len == 16) && inet_ntop(len == 4 ? AF_INET : AF_INET6,
+	                                      ASN1_STRING_get0_data(value), out, SVIP_HOST_MAX);
+}
+
+/*
+ * Returns true if a common name is a host name, and then copies it. OpenSSL never compares an
+ * address with it: see X509_check_ip(3).
+ */
+static bool
+copy_common_name(const X509 *cert, char out[SVIP_HOST_MAX])
+{
+	const X509_NAME *subject = X509_get_subject_name(cert);
+	int at = -1;
+
+	while ((at = X509_NAME_get_index_by_NID(subject, NID_commonName, at)) >= 0) {
+		const ASN1_STRING *name =
+		    X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at));
+
+		svip_clean((const char *)ASN1_STRING_get0_data(name),
+		    (size_t)ASN1_STRING_length(name), out, SVIP_HOST_MAX);
+		if (svip_name_fault(out + (out[0] == '*')) == NULL &&
+		    !svip_addr_parse(out, &(struct svip_addr){ 0 }))
+			return true;
+	}
+	return false;
+}
+
+int
+tls_error_names(char names[][SVIP_HOST_MAX], int max)
+{
+	GENERAL_NAMES *all = X509_get_ext_d2i(misnamed, NID_subject_alt_name, NULL, NULL);
+	int n = 0;
+
+	for (int i = 0; i < sk_GENERAL_NAME_num(all) && n < max; i++)
+		n += copy_alternative_name(sk_GENERAL_NAME_value(all, i), names[n]);
+	GENERAL_NAMES_free(all);
+	return n > 0 ? n : copy_common_name(misnamed, names[0]);
+}
+
 /*
  * OpenSSL's callback for each certificate of the server. If verification has failed, it stores an
  * error message and aborts the handshake.
@@ -150,15 +212,21 @@ on_verify(int fine, X509_STORE_CTX *x)
 	to = BIO_new(BIO_s_mem());
 	switch (error) {
 	case X509_V_ERR_CERT_HAS_EXPIRED:
+		fault = TLS_FAULT_EXPIRED;
 		BIO_printf(to, "%s expired on ", whose);
 		ASN1_TIME_print(to, X509_get0_notAfter(cert));
 		break;
 	case X509_V_ERR_CERT_NOT_YET_VALID:
+		fault = TLS_FAULT_NOT_YET_VALID;
 		BIO_printf(to, "%s isn't valid before ", whose);
 		ASN1_TIME_print(to, X509_get0_notBefore(cert));
 		break;
 	case X509_V_ERR_HOSTNAME_MISMATCH:
 	case X509_V_ERR_IP_ADDRESS_MISMATCH:
+		fault = TLS_FAULT_WRONG_NAME;
+		X509_up_ref(cert);
+		X509_free(misnamed);
+		misnamed = cert;
 		host = wanted(X509_STORE_CTX_get0_param(x));
 		BIO_printf(to, "its certificate isn't for %s, but for ", host);
 		OPENSSL_free(host);
@@ -169,10 +237,12 @@ on_verify(int fine, X509_STORE_CTX *x)
 	case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
 	case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
 	case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+		fault = TLS_FAULT_UNKNOWN_ISSUER;
 		BIO_printf(to, "its certificate's issuer is not in ca-file: ");
 		X509_NAME_print_ex(to, X509_get_issuer_name(cert), 0, XN_FLAG_ONELINE);
 		break;
 	default:
+		fault = TLS_FAULT_INVALID;
 		BIO_printf(to, "%s: %s", whose, X509_verify_cert_error_string(error));
 	}
 	n = BIO_read(to, whole, sizeof(whole) - 1);
@@ -184,6 +254,15 @@ on_verify(int fine, X509_STORE_CTX *x)
 
 /* ---- what all connections share ---- */
 
+static bool
+is_wrong_key(unsigned long e)
+{
+	int reason = ERR_GET_REASON(e);
+
+	return (ERR_GET_LIB(e) == ERR_LIB_X509 && reason == X509_R_KEY_VALUES_MISMATCH) ||
+	       (ERR_GET_LIB(e) == ERR_LIB_SSL && reason == SSL_R_NO_CERTIFICATE_ASSIGNED);
+}
+
 /* Returns a message for the first error in OpenSSL's error queue. */
 static const char *
 reason_text(void)
@@ -194,8 +273,7 @@ reason_text(void)
 
 	if (reason == ERR_R_INTERRUPTED_OR_CANCELLED)
 		return "it has a passphrase, which svipd can't prompt for";
-	if ((ERR_GET_LIB(e) == ERR_LIB_X509 && reason == X509_R_KEY_VALUES_MISMATCH) ||
-	    (ERR_GET_LIB(e) == ERR_LIB_SSL && reason == SSL_R_NO_CERTIFICATE_ASSIGNED))
+	if (is_wrong_key(e))
 		return "it isn't the key of cert-file";
 	return t != NULL ? t : "OpenSSL has failed";
 }
@@ -246,6 +324,7 @@ tls_new(const struct set_tls *t, const char **key, const char **why)
 		    read_files(c, t, key))
 			return c;
 	}
+	fault = is_wrong_key(ERR_peek_error()) ? TLS_FAULT_WRONG_KEY : TLS_FAULT_OTHER;
 	*why = text_of("can't be used: %s", reason_text());
 	SSL_CTX_free(c);
 	return NULL;
@@ -308,6 +387,25 @@ begin(void)
 	reads_left = 2;
 }
 
+/* Returns the cause of an error that on_verify() has not seen. */
+static enum tls_fault
+classify_error(SSL *s, int reason)
+{
+	if (reason == SSL_R_WRONG_VERSION_NUMBER)
+		return TLS_FAULT_UNSUPPORTED;
+	if (reason == SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED)
+		return TLS_FAULT_OWN_MISSING;
+	/* TLS 1.2 has no specific alert for that. */
+	if (reason == SSL_R_SSLV3_ALERT_HANDSHAKE_FAILURE && SSL_get0_peer_CA_list(s) != NULL &&
+	    SSL_get_certificate(s) == NULL)
+		return TLS_FAULT_OWN_MISSING;
+	if (reason == SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED)
+		return TLS_FAULT_OWN_EXPIRED;
+	if (reason >= SSL_R_SSLV3_ALERT_BAD_CERTIFICATE && reason <= SSL_R_TLSV1_ALERT_UNKNOWN_CA)
+		return TLS_FAULT_OWN_REJECTED;
+	return TLS_FAULT_OTHER;
+}
+
 /*
  * Interprets the result rc of an OpenSSL call that did not succeed. Returns -EAGAIN if
  * SSL_get_error() equals `wait`, 0 if the server has closed the connection, or else -errno.
@@ -316,29 +414,24 @@ static int
 outcome(SSL *s, int rc, int wait)
 {
 	int error = errno, what = SSL_get_error(s, rc), reason = ERR_GET_REASON(ERR_peek_error());
-	bool about_certificate =
-	    reason >= SSL_R_SSLV3_ALERT_BAD_CERTIFICATE && reason <= SSL_R_TLSV1_ALERT_UNKNOWN_CA;
 
 	if (what == wait)
 		return -EAGAIN;
 	if (what == SSL_ERROR_ZERO_RETURN || what == SSL_ERROR_SYSCALL)
 		return what == SSL_ERROR_SYSCALL ? -error : 0;
-	code = reason == SSL_R_WRONG_VERSION_NUMBER              ? CONN_ERROR_TLS_UNSUPPORTED
-	       : reason == SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED ? CONN_ERROR_TLS_OWN_EXPIRED
-	                                                         : CONN_ERROR_TLS;
-	if (reason == SSL_R_WRONG_VERSION_NUMBER)
+	if (reason == SSL_R_CERTIFICATE_VERIFY_FAILED) /* on_verify() has described the error */
+		return -EPROTO;
+	fault = classify_error(s, reason);
+	if (fault == TLS_FAULT_UNSUPPORTED)
 		snprintf(text, sizeof(text), "it does not support TLS");
-	else if (reason == SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED ||
-	         (reason == SSL_R_SSLV3_ALERT_HANDSHAKE_FAILURE &&
-	             SSL_get0_peer_CA_list(s) != NULL &&
-	             SSL_get_certificate(s) == NULL)) /* TLS 1.2 has no specific alert */
+	else if (fault == TLS_FAULT_OWN_MISSING)
 		snprintf(text, sizeof(text),
 		    "it requires a client certificate (cert-file and key-file)");
 	else if (reason > SSL_AD_REASON_OFFSET)
 		snprintf(text, sizeof(text), "it refuses this node%s: %s",
-		    about_certificate ? "'s certificate" : "",
+		    fault != TLS_FAULT_OTHER ? "'s certificate" : "",
 		    SSL_alert_desc_string_long(reason - SSL_AD_REASON_OFFSET));
-	else if (reason != SSL_R_CERTIFICATE_VERIFY_FAILED) /* else on_verify() has set `text` */
+	else
 		snprintf(text, sizeof(text), "%s", reason_text());
 	return -EPROTO;
 }

@@ -62,11 +62,36 @@ struct tls_expiry tls_own_expiry(struct ssl_ctx_st *);
 /* Returns the expiry of the server's certificate, after the handshake. Accepts NULL. */
 struct tls_expiry tls_peer_expiry(struct ssl_st *);
 
+enum tls_fault {
+	TLS_FAULT_OTHER,
+	TLS_FAULT_UNSUPPORTED, /* the server does not answer with TLS */
+	/* This side rejects the server's certificate. */
+	TLS_FAULT_WRONG_NAME,
+	TLS_FAULT_UNKNOWN_ISSUER,
+	TLS_FAULT_EXPIRED,
+	TLS_FAULT_NOT_YET_VALID,
+	TLS_FAULT_INVALID, /* for any other reason */
+	/* The server rejects this side's certificate. */
+	TLS_FAULT_OWN_MISSING,
+	TLS_FAULT_OWN_EXPIRED,
+	TLS_FAULT_OWN_REJECTED, /* for any other reason */
+	/* tls_new() has found that key-file is not the key of cert-file. */
+	TLS_FAULT_WRONG_KEY,
+};
+
 /*
- * After -EPROTO, these return the error message and its code. The message is valid until the next
- * call of a TLS function.
+ * After -EPROTO, these return the error message, its cause, and the coarser code of that cause.
+ * They are valid until the next call of a TLS function. tls_new() sets only the cause.
  */
 const char *tls_error(void);
+enum tls_fault tls_error_fault(void);
 enum conn_error tls_error_code(void);
+
+/*
+ * After TLS_FAULT_WRONG_NAME, copies up to `max` DNS names and addresses from that certificate, and
+ * returns how many. If it has none, its common name counts. OpenSSL compares the name before it
+ * checks the signature, so only a connection to one of these names can prove it.
+ */
+int tls_error_names(char names[][SVIP_HOST_MAX], int max);
 
 #endif

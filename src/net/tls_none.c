@@ -55,6 +55,18 @@ tls_write(struct ssl_st *s, const void *bytes, size_t len)
 	return -EPROTO;
 }
 
+enum tls_fault
+tls_error_fault(void)
+{
+	return TLS_FAULT_OTHER;
+}
+
+int
+tls_error_names(char names[][SVIP_HOST_MAX], int max)
+{
+	return 0;
+}
+
 enum conn_error
 tls_error_code(void)
 {

@@ -40,7 +40,7 @@ check_regular_file(const char *file)
 	return (size_t)st.st_size;
 }
 
-/* Checks that a TLS file is in PEM format. openssl(1) also accepts DER, but svipd does not. */
+/* Checks that a TLS file is in PEM format, because svipd does not accept DER. */
 static void
 check_pem_file(const char *file, const char *if_not_pem)
 {

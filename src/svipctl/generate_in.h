@@ -28,6 +28,7 @@
 #include <svip/settings.h>
 
 #include "commands.h"
+#include "conn.h"
 #include "redis_conf.h"
 
 /* Part of all advice to reset. OPERATE.md has the same time under "Reset the Sentinels". */
@@ -50,11 +51,8 @@ struct generate_tls {
 };
 
 struct generate_conn {
-	redisContext *redis; /* has an error if it could not connect */
+	struct conn conn;
 	struct svip_host host;
-	/* The `openssl s_client` process that carries a TLS connection; 0 without TLS. */
-	pid_t openssl;
-	int errors; /* a file with openssl's standard error */
 	/* The connection offers a client certificate. */
 	bool has_cert;
 	bool logged_in; /* a password has been sent */
@@ -63,7 +61,7 @@ struct generate_conn {
 enum generate_fault {
 	GENERATE_FINE,
 	GENERATE_SILENT,     /* no connection, or no answer */
-	GENERATE_WRONG_NAME, /* the certificate is trusted, but not for that name */
+	GENERATE_WRONG_NAME, /* the certificate is not for that name */
 	GENERATE_REFUSED,    /* one side does not accept the other's certificate */
 };
 
@@ -103,8 +101,8 @@ const char *generate_field(const redisReply *, const char *name);
 enum { GENERATE_NAMES_MAX = 16 };
 
 /*
- * Reads the DNS names and addresses in the certificate of a server, if the CA has signed it. If it
- * has none, its common name counts. Returns how many there are.
+ * Reads the DNS names and addresses in the certificate of a server, if that is for another name. If
+ * it has none, its common name counts. Returns how many there are.
  */
 int generate_certificate_names(const struct generate_tls *, const struct svip_host *,
     char names[GENERATE_NAMES_MAX][SVIP_HOST_MAX]);

@@ -72,7 +72,8 @@ generate_includes_add(struct generate_includes *all, struct generate_conn *senti
 	    config_reply_file(info, all->path[all->n], SET_PATH_MAX)) {
 		text_fit(all->run_id[all->n], sizeof(all->run_id[0]), run_id);
 		all->server[all->n].path = all->path[all->n];
-		all->server[all->n].modules = count_modules(info, redis, sentinel->openssl != 0);
+		all->server[all->n].modules =
+		    count_modules(info, redis, sentinel->conn.tls != NULL);
 		all->server[all->n++].accepts_duplicates = config_reply_accepts_duplicates(info);
 	}
 	freeReplyObject(cache);

@@ -126,8 +126,9 @@ verdict "the control process does not touch Redis connections, fencing or addres
 verdict "the main process uses only the entry point of the control process" \
     "$(includes $features reconfig svipd | grep -E ':(control|diagnosis)/' | grep -v ':control/process\.h$')"
 verdict "conf does not use Redis connections, fencing or addresses" "$(includes conf | grep -E ':(ev\.h|(redis|fence|vip)/)')"
-verdict "svipctl uses only util and wire" \
-    "$(includes svipctl | grep -E ":(ev\.h|($(echo "${layers#util wire } $features" | tr ' ' '|'))/)")"
+verdict "svipctl uses only util, wire and the TLS client" \
+    "$(includes svipctl | grep -E ":(ev\.h|($(echo "${layers#util wire } $features" | tr ' ' '|'))/)" |
+    grep -v ':net/tls\.h$')"
 verdict "only core includes its own headers" "$(includes . | grep -E ':core/')"
 verdict "private headers (*_in.h) stay in their directory" "$(includes . | grep -E '/[a-z_]+_in\.h$')"
 verdict "the shared types include the C library and netinet/in.h only" \
@@ -138,7 +139,7 @@ verdict "OpenSSL is tls's" "$(only 'openssl/.*' 'net/tls\.c')"
 verdict "libseccomp is sandbox's" "$(only 'seccomp\.h' 'os/sandbox\.c')"
 verdict "libcap-ng is priv's" "$(only 'cap-ng\.h|sys/capability\.h' 'os/priv\.c')"
 verdict "hiredis is used as a codec, in wire and in the Redis connection, and by svipctl" \
-    "$(only '(hiredis/)?(hiredis|read|async|sds)\.h' '(wire/[a-z_]+|redis/(rconn|sentinel|redis_server)|svipctl/generate(_in)?)\.[ch]' ;
+    "$(only '(hiredis/)?(hiredis|read|async|sds)\.h' '(wire/[a-z_]+|redis/(rconn|sentinel|redis_server)|svipctl/(conn|generate_in))\.[ch]' ;
     only '(hiredis/)?(async|adapters/.*)\.h' '-')"
 verdict "libsodium is used for MACs, digests, keys and random numbers" \
     "$(only 'sodium\.h' 'os/crypto\.c|redis/rkeep\.c|conf/[a-z_]+\.c|control/keys\.c|svipd/main\.c|wire/[a-z_]+\.c|svipctl/[a-z_]+\.c')"

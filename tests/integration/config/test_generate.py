@@ -573,23 +573,19 @@ def test_over_tls_any_password_works_and_only_files_that_svipd_reads(make_cluste
     assert_refused(attempt(c, *options(cert=c.dir / "cert.der")), "--cert is not a certificate in PEM format")
     assert_refused(attempt(c, *options(key=c.dir / "key.der")), "--key is not a private key in PEM format")
     assert_refused(attempt(c, *options(cacert=c.dir / "marked.crt")), "begins with a byte-order mark")
-    # openssl s_client has commands with these letters. It sees one only at the beginning of a read, which is a race.
-    passwords = [f"{letter}-password" for letter in "QRKk"]
     with c.redis("h1", SENTINEL_PORT) as sentinel:
-        sentinel.call("ACL", "SETUSER", "default", *(f">{password}" for password in passwords))
-    for password in passwords * 2:
-        done = attempt_typing(c, password, *options())
-        assert done.returncode == 0, (password, done)
+        sentinel.call("ACL", "SETUSER", "default", ">Q password")
+    done = attempt_typing(c, "Q password", *options())
+    assert done.returncode == 0, done
 
 
 @pytest.mark.ci
-def test_a_port_without_tls_is_named_whatever_openssl_prints_first(make_cluster, monkeypatch):
+def test_a_port_without_tls_is_named_and_no_openssl_program_is_run(make_cluster, monkeypatch):
     c = one_host(make_cluster)
-    newer = c.dir / "bin/openssl"
-    newer.parent.mkdir()
-    # OpenSSL 3.6 and 4.0 begin with this line, and 3.0 does not.
-    newer.write_text(f'#!/bin/sh\n{shutil.which("openssl")} version | grep -q " 3.0" && echo Connecting to 10.77.0.11 >&2\nexec {shutil.which("openssl")} "$@"\n')
-    newer.chmod(0o755)
+    broken = c.dir / "bin/openssl"
+    broken.parent.mkdir()
+    broken.write_text("#!/bin/sh\necho it was run >&2; exit 1\n")
+    broken.chmod(0o755)
     ca = Authority(c.dir, "ca").crt
-    monkeypatch.setenv("PATH", f"{newer.parent}:{os.environ['PATH']}")
+    monkeypatch.setenv("PATH", f"{broken.parent}:{os.environ['PATH']}")
     assert_refused(attempt(c, "--cacert", ca), "tls-port")
