@@ -34,7 +34,8 @@ _svip_offer()
 		;;
 	DIRECTORY) compgen -d -- "$cur" ;;
 	MODE) compgen -W "auto nftables required lifetime" -- "$cur" ;;
-	NAME) compgen -W "$(_svip_known "$program" vip "$@")" -- "$cur" ;;
+	# svipctl would take a name that begins with "-" for an option.
+	NAME) compgen -W "$(_svip_known "$program" vip "$@" | grep -v ^-)" -- "$cur" ;;
 	NODE) compgen -W "$(_svip_known "$program" peer "$@")" -- "$cur" ;;
 	LEVEL) compgen -W "error warning notice info debug" -- "$cur" ;;
 	[a-z]*) compgen -W "${word//|/ }" -- "$cur" ;;

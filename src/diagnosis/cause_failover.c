@@ -72,8 +72,8 @@ cause_stopping(struct cause *c)
 	if (c->slot->snapshot.stop_began == 0 || waited < USUAL_MS)
 		return false;
 	cause_next(c,
-	    "make a replica ready now, or start svipd again once it has stopped. To see the obstacle: «svipctl handover %s progress»",
-	    text_shell(c->conf->name));
+	    "make a replica ready now, or start svipd again once it has stopped. To see the obstacle: %s",
+	    markup_handover(c->conf->name, "progress"));
 	return cause_say(c,
 	    "svipd is stopping, but cannot hand %s over yet: in %s it forces a failover, which may lose writes, and releases %s even if no host takes over",
 	    c->conf->name, text_age(HANDOVER_STOP_MS - waited), text_addr(&c->conf->address[0]));

@@ -19,9 +19,8 @@ cause_track_script(struct cause *c)
 	/* A new script often fails at the first start, before the applications have moved. */
 	cause_next(c, "correct what the script reports%s; to try it by hand, run as %s: «%s»",
 	    holds
-	        ? text_of(
-	              ", or, if all applications use the VIP or Sentinel, move the master: «svipctl handover %s»",
-	              text_shell(c->conf->name))
+	        ? text_of(", or, if all applications use the VIP or Sentinel, move the master: %s",
+	              markup_handover(c->conf->name, ""))
 	        : "",
 	    c->set->script_user, cause_script(c->conf->track_script));
 	return cause_say(c, "%s: %s: track-script %s has been failing for %s%s%s", c->conf->name,

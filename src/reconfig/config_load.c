@@ -48,8 +48,8 @@ may_leave(const struct context *d, const struct settings *next, const char **why
 	CORE_EACH(i, &d->core) {
 		if ((pending_listed(next) >> d->core.conf.self & 1) == 0 && context_holds(i))
 			return text_refuse(why,
-			    "nodes: this node is to be removed, and holds \"%s\": hand it over first (svipctl handover %s)",
-			    d->slot[i].name, d->slot[i].name);
+			    "nodes: this node is to be removed, and holds \"%s\": hand it over first (%s)",
+			    d->slot[i].name, markup_plain(markup_handover(d->slot[i].name, "")));
 	}
 	return true;
 }

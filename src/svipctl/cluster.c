@@ -12,6 +12,7 @@
 #include "client.h"
 #include "field.h"
 #include "util/text.h"
+#include "wire/ctl_request.h"
 
 enum { SAME_US = 1000000 };
 
@@ -55,7 +56,10 @@ merge(json_t *all, const char *key, const json_t *answer, const char *node)
 int
 cluster(const struct given *g, const char *question, show_answer *show)
 {
-	const struct wait w = { .line = client_line(text_of("cluster %s", question), g->n, g->arg),
+	static char escaped[] = CTL_NAME_PROGRESS;
+	char *name = g->n > 0 ? g->arg[0] : NULL;
+	char *word = name != NULL && strcmp(name, "progress") == 0 ? escaped : name;
+	const struct wait w = { .line = client_line(text_of("cluster %s", question), g->n, &word),
 		.json = g->json };
 	json_t *answer = wait_for_end(g->socket, &w),
 	       *all = json_pack("{s:[],s:[],s:[]}", "history", "steps", "moves");

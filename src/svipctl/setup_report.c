@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "util/markup.h"
 #include "util/text.h"
 
 static void
@@ -145,8 +146,8 @@ print_steps(const struct generate_found *f, const struct setup_files *files)
 	       "svipctl wait-ready\nsvipctl members\n"
 	       "\n# Now point all applications at the VIP, unless they use Sentinel.\n"
 	       "# on any node, once they do: move the master and the VIP to another host\n"
-	       "svipctl wait-ready && svipctl handover %s\n",
-	    generate_field(f->masters.master[0], "name"));
+	       "svipctl wait-ready && %s\n",
+	    markup_plain(markup_handover(generate_field(f->masters.master[0], "name"), "")));
 }
 
 void

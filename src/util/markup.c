@@ -166,3 +166,15 @@ markup_timeout(const struct set_auth *auth)
 		return "timeout --foreground 20 ";
 	return "timeout 5 ";
 }
+
+const char *
+markup_handover(const char *name, const char *more)
+{
+	const char *word = text_shell(name), *gap = more[0] != '\0' ? " " : "";
+
+	if (name[0] != '-')
+		return text_of("«svipctl handover %s%s%s»", word, gap, more);
+	if (more[0] == '-')
+		return text_of("«svipctl handover %s -- %s»", more, word);
+	return text_of("«svipctl handover -- %s%s%s»", word, gap, more);
+}

@@ -63,4 +63,10 @@ const char *markup_cli(
 /* Returns a prefix that ends such a command if the server hangs. redis-cli would wait for good. */
 const char *markup_timeout(const struct set_auth *);
 
+/*
+ * Returns the command `svipctl handover` for that master, with its marks. `more` is "", an argument
+ * such as "progress", or options such as "--force". A name that begins with '-' follows "--".
+ */
+const char *markup_handover(const char *name, const char *more);
+
 #endif

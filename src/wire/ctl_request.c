@@ -53,6 +53,14 @@ ctl_request_choice(const char *choices, const char *word)
 	return false;
 }
 
+/* A master may be called "progress", so that word is an argument while one is still required. */
+static bool
+is_progress(const char *word, const struct ctl_request *r)
+{
+	return r->usage->progress && r->n_args >= r->usage->args_min &&
+	       strcmp(word, "progress") == 0;
+}
+
 static bool
 read_arguments(const char *rest, struct ctl_request *r, struct ctl_error *err)
 {
@@ -64,12 +72,13 @@ read_arguments(const char *rest, struct ctl_request *r, struct ctl_error *err)
 			return bad(err, "bad-request", "an argument is longer than 63 bytes");
 		if (word[0] == '\0')
 			break;
-		if (u->progress && strcmp(word, "progress") == 0) {
+		if (is_progress(word, r)) {
 			r->progress = true;
 			continue;
 		}
 		if (r->n_args < CTL_ARGS_MAX)
-			strcpy(r->arg[r->n_args], word);
+			strcpy(r->arg[r->n_args],
+			    strcmp(word, CTL_NAME_PROGRESS) == 0 ? "progress" : word);
 		r->n_args++;
 	}
 	if (r->n_args < u->args_min || r->n_args > u->args_max ||

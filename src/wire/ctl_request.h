@@ -15,6 +15,9 @@ enum {
 	CTL_ARG_MAX = SVIP_NAME_MAX, /* bytes of an argument, with the NUL */
 };
 
+/* Stands for the name "progress" where a name is optional. No master's name contains '='. */
+#define CTL_NAME_PROGRESS "name=progress"
+
 enum ctl_who {
 	CTL_ANYBODY, /* anybody who can open the control socket */
 	CTL_NODES,   /* those, and other nodes through `svipctl --cluster` */

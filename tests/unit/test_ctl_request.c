@@ -13,6 +13,7 @@
 
 #include "control/answer.h"
 #include "util/nearest.h"
+#include "util/text.h"
 
 static bool
 parse(const char *line, struct ctl_request *r, struct ctl_error *err)
@@ -105,6 +106,23 @@ a_handover_has_a_name_and_perhaps_a_limit(void **state)
 }
 
 static void
+a_master_may_be_called_like_a_word_of_the_request(void **state)
+{
+	static const char *const names[] = { "progress", "now", "force", "10", "--force" };
+	struct ctl_request r;
+	struct ctl_error err;
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+		assert_true(parse(text_of("handover %s", names[i]), &r, &err));
+		assert_string_equal(r.name, names[i]);
+		assert_false(r.progress || r.now || r.force || r.seconds != 0);
+		assert_true(parse(text_of("handover %s progress", names[i]), &r, &err));
+		assert_string_equal(r.name, names[i]);
+		assert_true(r.progress);
+	}
+}
+
+static void
 every_node_is_asked_what_changes_nothing(void **state)
 {
 	static const struct {
@@ -115,6 +133,8 @@ every_node_is_asked_what_changes_nothing(void **state)
 		{ "cluster why m", "m", true, false },
 		{ "cluster history progress", "", true, true },
 		{ "cluster history m progress", "m", true, true },
+		{ "cluster why name=progress", "progress", true, false },
+		{ "cluster why name=progress progress", "progress", true, true },
 		{ "cluster history m n", NULL, false, false },
 		{ "cluster reload", NULL, false, false },
 		{ "cluster", NULL, false, false },
@@ -337,6 +357,7 @@ main(void)
 		cmocka_unit_test(every_command_of_the_table_can_be_asked),
 		cmocka_unit_test(a_name_is_taken_and_blanks_do_not_matter),
 		cmocka_unit_test(a_handover_has_a_name_and_perhaps_a_limit),
+		cmocka_unit_test(a_master_may_be_called_like_a_word_of_the_request),
 		cmocka_unit_test(every_node_is_asked_what_changes_nothing),
 		cmocka_unit_test(configurations_are_applied_by_who_may_change_something),
 		cmocka_unit_test(a_comparison_has_a_node_and_perhaps_goes_on),

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""A real cluster with two masters, whose addresses and names are as long as they can be."""
+"""A real cluster with two masters, whose addresses and names are as long as they can be, or look like options."""
 
+import json
 import re
+import shlex
 from pathlib import Path
 
 import netns
@@ -81,3 +83,31 @@ def test_long_addresses_and_names_of_two_masters_are_shown_whole(make_cluster):
     eventually(lambda: problem in " ".join(read(c, "h3", "status").stdout.split()), lambda: c.svipctl("h3", "status").stdout, patience=60)
     for command in "status", "why", "members", "health", "wait-ready 0", f"handover {second.name} 1 --to {nodes[2]}":
         read(c, "h1", command)
+
+
+@pytest.mark.ci
+@pytest.mark.auto_failover_off
+def test_masters_that_are_called_like_an_option_or_a_keyword_keep_their_names(make_cluster):
+    option, keyword = Instance("--force", 6379, ["10.77.0.50"]), Instance("progress", 6380, ["10.77.0.51"])
+    c = make_cluster(instances=[option, keyword])
+
+    def run(host, *words):
+        done = c.svipctl(host, *words, timeout=130)
+        assert done.returncode == 0, done
+        return done.stdout
+    run("h1", "wait-ready", "120")
+    for master in option, keyword:
+        nodes = json.loads(run("h2", "-j", "--cluster", "status", "--", master.name))["nodes"]
+        assert [[vip["name"] for vip in node["answer"]["instances"]] for node in nodes] == [[master.name]] * 3
+
+    run("h3", "handover", "progress", "--to", c.address("h2"))
+    assert "done" in run("h3", "handover", "progress", "progress")
+    assert c.holders(keyword.vips[0]) == {"h2"} and c.holders(option.vips[0]) == {"h1"}
+
+    def find_advised_handover():
+        commands = (command for problem in c.status("h2")["problems"] for command in problem["next_commands"])
+        return next((command for command in commands if "handover" in command), None)
+    c.end("h1", "svipd")
+    advised = eventually(find_advised_handover, lambda: c.status("h2")["problems"], patience=60, every=0.5)
+    run("h2", *shlex.split(advised)[1:])
+    assert c.holders(keyword.vips[0]) == {"h2"} and c.holders(option.vips[0]) in ({"h2"}, {"h3"})
