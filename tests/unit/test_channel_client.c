@@ -177,8 +177,11 @@ call_all(const struct one *all, int n)
 	unsigned long calls = channel_io_shared()->calls,
 	              failed = channel_io_shared()->calls_failed;
 	int filler[SVIP_NODES_MAX];
-	char no_connection[96];
+	char no_connection[96], refused[96];
 
+	snprintf(refused, sizeof(refused),
+	    "connection refused: svipd is not running there, or a firewall rejects TCP port %u",
+	    set.port);
 	snprintf(no_connection, sizeof(no_connection),
 	    "no connection within 2 s: is the host down, or does a firewall drop TCP port %u?",
 	    set.port);
@@ -201,7 +204,9 @@ call_all(const struct one *all, int n)
 		pthread_join(node[i].caller, NULL);
 	assert_int_equal(channel_io_shared()->calls - calls, n);
 	for (int i = 0; i < n; i++) {
-		const char *why = node[i].wrong == FULL ? no_connection : all[i].why;
+		const char *why = node[i].wrong == FULL     ? no_connection
+		                  : node[i].wrong == NOBODY ? refused
+		                                            : all[i].why;
 		struct answer *a = &node[i].answer;
 
 		failed += a->body == NULL;
@@ -235,8 +240,7 @@ a_node_answers_or_the_caller_hears_why_not(void **state)
 {
 	static const struct one nodes[] = {
 		{ NOTHING, NULL },
-		{ NOBODY,
-		    "connection refused: svipd is not running there, or is too old to have the peer channel" },
+		{ NOBODY, NULL }, /* it names the port */
 		{ CLOSED, TURNED_AWAY },
 		{ HALF_CHALLENGE, TURNED_AWAY },
 		{ PROTOCOL, "the other end is not an svipd peer channel" },
