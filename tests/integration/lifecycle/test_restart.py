@@ -69,6 +69,39 @@ def flip(data):
     data[112] ^= 1  # the epoch's lowest byte
 
 
+@pytest.mark.ci
+@pytest.mark.parametrize("stopped", [None, "h3"], ids=["all peers run", "a peer is down"])
+def test_a_restart_never_deletes_the_vip_nor_lists_it_first(make_cluster, stopped):
+    """The observer does not count a VIP that is deleted and added in one batch. But a routing daemon withdraws its route, and some
+    programs take an interface's first address for the host's own."""
+    c = make_cluster(lease=6.0)
+    host, log = c.hosts["h1"], c.dir / "addresses.log"
+
+    def first_address():
+        return netns.run(host.ns, "ip", "-4", "-o", "addr", "show", "dev", "eth0").split()[3]
+
+    def wait_renewal():
+        before = log.read_text().count(f" {VIP}/")
+        eventually(lambda: log.read_text().count(f" {VIP}/") > before, "the monitor reports a renewal")
+
+    if stopped:
+        c.stop_svipd(stopped)
+        time.sleep(c.lease)  # without that peer's yield, a new process does not count Sentinels that have just started
+    monitor = netns.spawn(host.ns, ["ip", "-4", "-o", "monitor", "address"], log)
+    try:
+        wait_renewal()
+        c.end("h1", "svipd", signal.SIGUSR2)
+        firsts = [first_address()]
+        c.start_svipd("h1")
+        for _ in range(3):
+            wait_renewal()
+            firsts.append(first_address())
+    finally:
+        netns.end_process(monitor)
+    assert [line for line in log.read_text().splitlines() if line.startswith("Deleted") and f" {VIP}/" in line] == []
+    assert set(firsts) == {f"{host.ip4}/24"}
+
+
 @pytest.mark.ci("flipped")
 @pytest.mark.parametrize("what,expect", [
     (lambda p: rewrite(p, flip), "damaged"),
