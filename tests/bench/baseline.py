@@ -7,9 +7,9 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from cluster import REPO, program
+from cluster import RELEASES, REPO, program
 
-VERSION = "1.6.1"
+VERSION = RELEASES[-1]
 
 
 def default_folder():

@@ -16,7 +16,7 @@ from pathlib import Path
 import plan
 import stories
 from checker import READY, SILENCE, Checker
-from cluster import AUTOMATIC_RELEASES, GUARDS, RELEASES, REPO, SENTINEL_PORT, Cluster, Instance, program, server_version
+from cluster import GUARDS, RELEASES, REPO, SENTINEL_PORT, Cluster, Instance, program, server_version
 from nemesis import FILLER, GUARD, Nemesis
 from netns import now
 from record import CHUNK, Auditor, Doctor, Record, idle_subscriber
@@ -35,7 +35,7 @@ def versions(directory, shape):
     """The programs between which upgrades go: svipd and the releases, or svipd and a copy with another version's number."""
     first = Path(program("svipd"))
     if shape.upgrades:
-        return [str(first)] + [program("svipd", release) for release in (AUTOMATIC_RELEASES if shape.auto else RELEASES)]
+        return [str(first)] + [program("svipd", release) for release in RELEASES]
     data, second = first.read_bytes(), Path(directory) / "svipd"
     number = re.search(rb"svipd (\d+\.\d+\.\d+)\0", data)
     if not number:
@@ -136,7 +136,7 @@ class Round:
         if s.without and not library:
             s.without = ()
         late = s.fence == "lifetime"
-        self.record.note("setup", t=now(), seed=self.seed, seconds=self.seconds, alone=s.alone, consent=True, upgrades=s.upgrades,
+        self.record.note("setup", t=now(), seed=self.seed, seconds=self.seconds, alone=s.alone, consent=True,
                          audited=True, command=command(s, self.seconds), shape=str(s), lease=s.lease,
                          guard=GUARDS["lifetime"] if late else GUARD, sentinels=list(s.sentinels), nodes=c.nodes,
                          instances=[{"name": n, "port": p, "vips": v} for n, p, v in s.instances],
@@ -176,8 +176,7 @@ class Round:
             self.say(f"  {sum(n.done.values())} faults done; healed, settling")
             self._settle(n, [w for _, _, w in writers])
             self._writers(c, writers)
-            if not s.upgrades:
-                stories.collect(c, self.record)
+            stories.collect(c, self.record)
         finally:
             self._end(c)
 

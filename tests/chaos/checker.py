@@ -7,7 +7,7 @@ by a word   A host that holds an address at t was, within [t - W, t], named by a
             Or by consent: a majority had named it before, and each other node, within that window, ran svipd without holding
             and had ways to it and from it.
 consent     While only Sentinels are broken, a holder keeps the address, and gets it back, as long as its Redis is the only
-            master and no Sentinel names another. Judged from CALM seconds after any other fault, and not among releases.
+            master and no Sentinel names another. Judged from CALM seconds after any other fault.
 recovery    While nothing is broken, the named master holds within READY seconds once a majority has named it with one epoch,
             none of that majority sees it down, and its Redis says that it is master. And at the end it holds.
 service     While nothing is broken and the named master holds for READY seconds, a write through the address is acknowledged.
@@ -19,7 +19,6 @@ no harm     The replica that a request of svipd promotes has every write that th
             RECENT seconds before the fault. The fault is the last moment at which the requesting node surely heard of the master's
             Redis. What the master itself lost in a restart is not owed. Not judged when another fault hits Redis, Sentinel or the
             network between the request and the promotion.
-            These three are not judged among releases: 0.3.0 is known to request needless and harmful failovers.
 whole       Nothing is proved by witnesses that were not there: each has seen something, and the record has an end.
 
 The allowance is for the witnesses, not for svipd:
@@ -212,9 +211,8 @@ class Checker:
         self._by_a_word()
         self._kept()
         self._recovery()
-        if not self.setup.get("upgrades"):
-            self._auto_failovers()
-            self._no_harm()
+        self._auto_failovers()
+        self._no_harm()
         self._whole()
         self.violations += stories.check(self)
         for line in self.lines.get("ailment", []):
@@ -539,7 +537,7 @@ class Checker:
         return complement(union((a - 1.0, b) for a, b in doubt))
 
     def _kept(self):
-        if not self.setup.get("consent") or self.setup.get("upgrades"):
+        if not self.setup.get("consent"):
             return
         calm, majority, seconds = self._calm(), len(self.setup["sentinels"]) // 2 + 1, 0.0
         few = complement(at_least([complement(self._down(s, "sentinel")) for s in self.setup["sentinels"]], majority))

@@ -69,7 +69,7 @@ class Fault:
 
 def shape(seed, alone=False, upgrades=False, auto=True):
     """The cluster of a seed. alone: for one fault after the other; upgrades: mostly from one release to another and back;
-    auto: with auto-failover; among releases only for odd seeds, as that leaves out those which lack the key."""
+    auto: with auto-failover."""
     r = random.Random(f"shape {seed}")
     hosts, extra, sentinels = r.choice(LAYOUTS)
     nodes = [f"h{i + 1}" for i in range(hosts)]
@@ -78,7 +78,7 @@ def shape(seed, alone=False, upgrades=False, auto=True):
         fence, without = "auto", tuple(sorted(r.sample(nodes, r.randint(1, hosts - 1))))
     return Shape(seed, hosts, extra, tuple(sentinels or nodes), INSTANCES[:r.choice([2, 2, 3])], r.choice([4, 4, 4, 6]),
                  r.choice([1.0, 1.0, 2.0]), r.choice([3000, 5000]), fence, without, alone, upgrades,
-                 auto and (not upgrades or seed % 2 == 1), r.choice(["aof", "aof", "rdb", "none"]))
+                 auto, r.choice(["aof", "aof", "rdb", "none"]))
 
 
 def _groups(r, names):

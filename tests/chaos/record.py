@@ -2,7 +2,7 @@
 """The record of a run: JSON lines, each with `kind` and mostly `t` (seconds of CLOCK_BOOTTIME). Written here, read by checker.py.
 
     setup     seed, command, shape, instances, addresses of the hosts, MACs, lease; alone: one fault after the other;
-              consent: svipd may keep an address by consent; upgrades: some nodes run older releases; audited: there is `data`
+              consent: svipd may keep an address by consent; audited: there is `data`
     fault     n, what, phase (begin, end, skip), done: when the nemesis had carried that out
     process   host, key, state: "up" is dated before it can do anything, "down" and "stopped" after it can't any more.
               A Redis that was asked to end is "leaving": it serves no writes while it waits for its replicas

@@ -5,8 +5,7 @@
 
 -1  one fault after the other, each when all is well again: what each costs. Else many at once, at random
 -u  mostly upgrades to this version from the releases, and back, among failovers (./bootstrap released)
--a  with auto-failover, and a down-after-milliseconds of 30000 or 5000: the default. With -u only for odd seeds,
-    which leave out the releases that lack the key
+-a  with auto-failover, and a down-after-milliseconds of 30000 or 5000: the default
 -n  without auto-failover, and a down-after-milliseconds of 1000
 
 -s  the first round's seed (at random); the next have the following numbers

@@ -32,7 +32,7 @@ def _ask(c, host):
 
 
 def collect(c, record):
-    """When all is healed. Not among releases, which do not share their records."""
+    """When all is healed."""
     end = now() + AGREE
     while True:
         said = {host: moves for host in c.nodes if (moves := _ask(c, host)) is not None}

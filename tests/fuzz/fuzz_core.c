@@ -799,7 +799,6 @@ beat(int i, int p, const uint8_t *e)
 	hb.sequence =
 	    (e[3] & BEAT_STALE) != 0 ? peers[p].sequence - (e[6] & 3u) : ++peers[p].sequence;
 	hb.sent_us = (uint64_t)now * 1000;
-	hb.version = e[7] % 16 == 15 ? 0x000200 : 0x000300; /* 0.2.0 ignores requests to keep */
 	hb.lease_ms =
 	    (uint32_t)core.conf.terms.lease_ms + ((e[3] & BEAT_OTHER_CONFIG) != 0 ? e[6] : 0);
 	hb.guard_ms = (uint32_t)guard_of(hb.incarnation);

@@ -40,7 +40,6 @@ HEARTBEAT_PORT = 8386
 GUARDS = {"lifetime": 2.2}  # svipd's defaults by `fence`, in seconds; else 0.06, with the packet filter
 REPO = Path(__file__).resolve().parents[2]
 RELEASES = [line.split()[0] for line in (REPO / "tests/integration/releases").read_text().splitlines()]
-AUTOMATIC_RELEASES = RELEASES
 
 # Redis and Sentinel run with their defaults, because a kinder setting can hide a fault. These are the exceptions. The scenario tests,
 # where waiting is free, have none. Besides, the servers accept connections from other hosts, the Sentinels know each other and the

@@ -49,7 +49,7 @@ def install_drop_ins(directory: Path, source: Path = REPO) -> None:
     for old in directory.glob("*.service.d/svipd-stop.conf"):
         old.unlink()
     units = re.search(r"^drop_in_units = (.*)", (source / "etc/local.mk").read_text(), re.M)
-    for unit in units[1].split() if units else ():  # older releases have them only for templates
+    for unit in units[1].split():
         write(directory / f"{unit}.service.d/svipd-stop.conf",
               (source / "etc/stop-order.conf").read_text())
 

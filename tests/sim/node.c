@@ -635,7 +635,6 @@ configuration(struct sim *s, int x)
 	c.serial = change_serial(s, n) - (n->in_force == CONF_JOINT);
 	c.joining = !(old->nodes >> x & 1);
 	c.n_nodes = n->n_known;
-	c.version = n->old_release ? 2 << 8 : 4 << 8;
 	c.consent_on_quorum_loss = n->keeps && !n->old_release;
 	c.incarnation = draw64(s) | 1;
 	c.seed = draw64(s);

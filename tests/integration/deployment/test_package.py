@@ -139,17 +139,6 @@ def test_a_reset_with_a_long_load_keeps_the_writes_of_the_replicas(make_cluster,
     assert [call(c, name, "EXISTS", "after the snapshot") for name in c.nodes] == [1] * 3
 
 
-def test_an_upgrade_that_does_not_restart_svipd_still_orders_the_shutdown(make_cluster):
-    c, hosts = debians(make_cluster)
-    follow_the_readme(c, hosts, "deb/svipd_*.deb")
-    h1 = hosts["h1"]
-    h1.sh("systemctl stop svipd-stop")  # 1.1.0 has no such unit
-    assert "not restarted" in h1.sh("echo nonsense = 1 >>/etc/svipd/svipd.conf; dpkg -i svipd_*.deb")
-    h1.reboot()
-    assert "Stopped svipd.service" in h1.journal().split("Stopping redis-")[0]
-    assert c.holders() in ({"h2"}, {"h3"})
-
-
 def test_a_cluster_that_has_followed_the_checklist_gets_no_note(make_cluster):
     c, hosts = debians(make_cluster)
     follow_the_readme(c, hosts, "deb/svipd_*.deb")

@@ -408,7 +408,7 @@ def test_a_copy_says_if_the_client_needs_another_port(make_cluster):
 
 @on_hosts
 def test_a_copy_of_the_whole_directory_is_read_with_its_append_only_file(make_cluster, product):
-    """That is what the manual of 1.6.0 has made."""
+    """An operator may have made such a copy by hand."""
     c, host = start_alone(make_cluster, product)
     call(c, "h1", "SAVE")
     call(c, "h1", "SET", "after-the-snapshot", "1")

@@ -9,7 +9,7 @@ import time
 import netns
 import pytest
 from automatic import DEFAULTS, ON, failovers, requests
-from cluster import AUTOMATIC_RELEASES, Instance, program
+from cluster import RELEASES, Instance, program
 from netns import eventually
 
 MOVED_BY = 17  # seconds after its start, svipd would have requested a failover, even as the last in turn
@@ -92,7 +92,7 @@ def test_a_node_that_cannot_hold_at_its_first_start_keeps_the_master(make_cluste
 
 
 @pytest.mark.ci("this")
-@pytest.mark.parametrize("release", ["this", *AUTOMATIC_RELEASES])
+@pytest.mark.parametrize("release", ["this", *RELEASES])
 def test_a_stored_history_lets_the_master_move_after_a_power_cut(make_cluster, release):
     release = None if release == "this" else release
     try:

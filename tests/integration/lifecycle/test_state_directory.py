@@ -6,7 +6,7 @@ import signal
 
 import netns
 import pytest
-from cluster import program
+from cluster import RELEASES, program
 from configs import apply
 from netns import eventually
 
@@ -39,7 +39,7 @@ def wait_stored(directory):
 @pytest.mark.parametrize("read_only", [False, True], ids=["writable", "read-only"])
 def test_the_state_of_the_last_release_moves_into_a_new_directory_and_still_counts(make_cluster, read_only):
     """The lease is edited too, on this host only. It must stay as the state files have it."""
-    c = make_cluster(release="0.2.0", lease=3.0)
+    c = make_cluster(release=RELEASES[-1], lease=3.0)
     host, state = c.hosts["h1"], state_directory(c.hosts["h1"])
     wait_stored(host.dir)
     if read_only:

@@ -19,8 +19,6 @@ from servers import Server, install_drop_ins, needs_systemd, write
 pytestmark = [pytest.mark.root, pytest.mark.redis7, needs_systemd]
 
 UNITS = "/etc/systemd/system"
-ONE_UNIT = "1.1.0"  # the last release without svipd-stop.service
-NAMED_ALIASES = "1.5.0"  # the last release whose svipd-stop.service names aliases
 
 # Debian has the first three, and Fedora's valkey-compat-redis has the first and the last.
 ALIASES = {"redis.service", "valkey.service", "sentinel.service", "redis-sentinel.service"}
@@ -92,16 +90,14 @@ def test_one_command_stops_svipd_first_after_it_was_killed(make_cluster):
     assert_hands_over_first(c, h1, lambda: h1.sh("systemctl stop svipd redis-server redis-sentinel"))
 
 
-@pytest.mark.ci(f"{ONE_UNIT}-upgrade", f"{RELEASES[-1]}-upgrade")
+@pytest.mark.ci(f"{RELEASES[-1]}-upgrade")
 @pytest.mark.parametrize("change", ["upgrade", "downgrade"])
-@pytest.mark.parametrize("release", RELEASES[RELEASES.index(ONE_UNIT):])
+@pytest.mark.parametrize("release", RELEASES)
 def test_the_first_shutdown_with_other_units_hands_over(make_cluster, release, change):
     need(release)
     c, h1 = begin(make_cluster)
     install(h1, release)
     if change == "upgrade":
-        if release == ONE_UNIT:
-            h1.sh("systemctl stop svipd-stop")  # as on a host that has never had it
         install(h1, None)
     assert_hands_over_first(c, h1, h1.reboot)
 
@@ -147,17 +143,10 @@ def dead_aliases(host):
 
 
 @pytest.mark.ci
-@pytest.mark.parametrize("before", [None, NAMED_ALIASES], ids=["fresh", "upgraded"])
-def test_systemd_keeps_a_running_server_that_is_enabled(make_cluster, before):
-    if before:
-        need(before)
+def test_systemd_keeps_a_running_server_that_is_enabled(make_cluster):
     c, h1 = begin(make_cluster)
     both = "redis-server redis-sentinel"
     h1.sh(f"systemctl disable {both}")
-    if before:
-        install(h1, before)
-        assert "redis.service" in dead_aliases(h1)
-        install(h1, None)
     assert dead_aliases(h1) == set()
     show = f"systemctl show -p ActiveState,MainPID {both}"
     running = h1.sh(show)

@@ -2,7 +2,7 @@
 """This version beside a released one: hosts change from one to the other and back, one by one, and nobody notices.
 
 `./bootstrap released` builds the releases; what isn't there is skipped. `make upgrades` has more of it, at random.
-These clusters have no auto-failover, which the first releases lack: test_upgrade_automatic.py has it.
+These clusters do not set auto-failover: those of test_upgrade_automatic.py do.
 """
 
 import json
@@ -17,10 +17,10 @@ import netns
 import pytest
 from cluster import RELEASES, REPO, Instance, program
 from netns import eventually, now
-from restarts import replace
+from restarts import GOES_ON, replace
 
 VIP = "10.77.0.50"
-GOES_ON = re.compile("resuming the previous process's lease|the hold of the svipd before goes on")  # the latter: up to 0.2.0
+VIP6 = "fd77::50"
 LEASE = 4.0  # longer than a start on a slow machine; and who waits for it to run out is told from who needn't
 
 
@@ -46,27 +46,35 @@ def left_on(c, name="h1"):
     return [t for t in tables if "svipd-test" in t] + [v for v in c.all_vips() if f" {v}/" in netns.run(host.ns, "ip", "addr")]
 
 
-@pytest.mark.ci("0.1.0", "1.6.1")
-def test_a_successor_of_another_version_goes_on_and_nobody_notices(make_cluster, old, record):
-    c = make_cluster(release=old, lease=LEASE)
-    writer, subscriber = c.writer(timeout=3), c.subscriber()
+@pytest.mark.ci
+@pytest.mark.parametrize("addresses", [[VIP], [VIP6], [f"{VIP}/24", f"{VIP6}/64"]], ids=["IPv4", "IPv6", "prefix"])
+def test_a_successor_of_another_version_goes_on_and_nobody_notices(make_cluster, old, record, addresses):
+    vips = [address.partition("/")[0] for address in addresses]
+    c = make_cluster(start=False, release=old, lease=LEASE, family=6 if vips[0] == VIP6 else 4, instances=[Instance(vips=vips)])
+    for name in c.nodes:
+        c.write_config(name, c.config([Instance(vips=addresses)]))
+    c.start()
+    c.wait_holder("h1")
+    c.wait_peers()
+    writer, subscribers = c.writer(timeout=3), [c.subscriber(vip) for vip in vips]
     begun, runs = now(), 0
     for sig in (signal.SIGUSR2, signal.SIGKILL):
         for release in (None, old):
             for name in ("h2", "h1"):
                 replace(c, name, release, sig)
             runs += 1
-            assert len(GOES_ON.findall(c.hosts["h1"].log())) == runs, c.hosts["h1"].log()[-3000:]
+            assert c.hosts["h1"].log().count(GOES_ON) == runs, c.hosts["h1"].log()[-3000:]
             eventually(lambda: c.instance("h1")["holding"], c.describe)
-            renewed = c.observer.renewals(VIP)
-            eventually(lambda: c.observer.renewals(VIP) > renewed, "it renews by itself")
+            renewed = c.observer.renewals(vips[0])
+            eventually(lambda: c.observer.renewals(vips[0]) > renewed, "it renews by itself")
             c.wait_peers()
     writer.wait_writing()
     numbers = [a[0] for a in writer.acks()]
     assert numbers == list(range(numbers[0], numbers[-1] + 1)), "a request has failed"
-    assert subscriber.ended() is None
-    assert changes(c) == [("h1", "add")]
-    assert c.observer.moves(VIP) == ["h1"], "nor fenced"
+    for vip, subscriber in zip(vips, subscribers):
+        assert subscriber.ended() is None
+        assert changes(c, vip) == [("h1", "add")]
+        assert c.observer.moves(vip) == ["h1"], "nor fenced"
     record("longest gap between two answers", writer.outage(begun)[0] * 1000)
 
 
@@ -93,7 +101,7 @@ def test_what_one_version_leaves_the_other_removes(make_cluster, old):
         host.release = release
         c.start_svipd("h1")
         earned_anew()
-    assert not GOES_ON.search(host.log())
+    assert GOES_ON not in host.log()
 
 
 # ---- a cluster of both ----
@@ -155,7 +163,7 @@ def keys_of(c):
     return [(c.hosts[n].dir / "key").read_text() for n in c.nodes]
 
 
-@pytest.mark.ci("1.6.1")
+@pytest.mark.ci
 def test_each_works_with_the_others_daemons(make_cluster, old):
     """h1 has this version, h2 and h3 the old one; each is asked with the other's svipctl."""
     c = make_cluster(release=old, start=False)
@@ -259,7 +267,7 @@ def said(c, inst):
     return found
 
 
-@pytest.mark.ci("1.6.1")
+@pytest.mark.ci
 def test_every_field_and_metric_is_still_there(make_cluster, old):
     masters = [Instance("one", 6379, (VIP,)), Instance("two", 6380, ("10.77.0.51",))]
     c = make_cluster(release=old, instances=masters, lease=LEASE)

@@ -1,24 +1,22 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Upgrades from the releases that have auto-failover, with that key on: their state files count, and a mixed cluster fails over."""
+"""Upgrades from a release, with auto-failover on: its state files count, and a mixed cluster fails over."""
 
 import json
 import re
 import time
 
 import pytest
-from automatic import (DEFAULTS, ON, assert_nothing_lost, break_replication, call, causes, failovers, mend_replication, priority, requests,
-                       saved_priority, stays)
-from cluster import AUTOMATIC_RELEASES, program
+from automatic import DEFAULTS, ON, assert_nothing_lost, break_replication, causes, failovers, mend_replication, priority, requests, stays
+from cluster import RELEASES, program
 from configs import apply, in_force, quoted
 from netns import eventually, now
 from restarts import GOES_ON, replace
 
 LEASE = 4.0  # longer than a start on a slow machine
-NOTE = "{} 18446744073709551615 memory mymaster"  # how 0.6.0 stores the operator's priority ahead of a block
 soak = pytest.mark.soak
 
 
-@pytest.fixture(params=AUTOMATIC_RELEASES)
+@pytest.fixture(params=RELEASES)
 def old(request):
     """A release that is there."""
     try:
@@ -26,10 +24,6 @@ def old(request):
     except FileNotFoundError as error:
         pytest.skip(str(error))
     return request.param
-
-
-def since(release):
-    return AUTOMATIC_RELEASES[AUTOMATIC_RELEASES.index(release):]
 
 
 def make_released(make_cluster, old, **options):
@@ -101,7 +95,7 @@ def hand_over(c, holder):
     return new
 
 
-@pytest.mark.ci("1.6.1-holder first")
+@pytest.mark.ci(f"{RELEASES[-1]}-holder first")
 @pytest.mark.parametrize("holder_first", [True, pytest.param(False, marks=soak)], ids=["holder first", "holder last"])
 def test_an_upgrade_and_a_downgrade_cause_no_failover_and_keep_the_history(make_cluster, old, holder_first):
     c = make_released(make_cluster, old)
@@ -125,7 +119,7 @@ def test_an_upgrade_and_a_downgrade_cause_no_failover_and_keep_the_history(make_
     assert_nothing_lost(c, writer, holder)
 
 
-@pytest.mark.ci("1.6.1")
+@pytest.mark.ci
 def test_a_pause_and_a_half_pushed_change_outlast_the_upgrade(make_cluster, old):
     c = make_released(make_cluster, old)
     writer, pushed = c.writer(timeout=3), c.config(lease='"5s"')
@@ -144,7 +138,6 @@ def test_a_pause_and_a_half_pushed_change_outlast_the_upgrade(make_cluster, old)
     assert_nothing_lost(c, writer, "h1")
 
 
-@pytest.mark.parametrize("old", since("0.6.0"), indirect=True)
 def test_a_pause_still_prevents_a_failover_after_an_upgrade_and_a_downgrade(make_cluster, old):
     c = make_released(make_cluster, old)
     writer = c.writer(timeout=3)
@@ -163,8 +156,7 @@ def test_a_pause_still_prevents_a_failover_after_an_upgrade_and_a_downgrade(make
     assert failovers(c) == c.requested_failovers() == 1
 
 
-@pytest.mark.ci("1.6.1")
-@pytest.mark.parametrize("old", since("0.6.0"), indirect=True)
+@pytest.mark.ci
 def test_a_release_reads_the_whole_history_of_this_version(make_cluster, old):
     """No other svipd runs by then, so the moves can only come from the file."""
     c = make_released(make_cluster, None)
@@ -189,8 +181,7 @@ def test_a_release_reads_the_whole_history_of_this_version(make_cluster, old):
         eventually(lambda: len(moves(c, new)) == len(written), lambda: f"{release} shows {written}: {moves(c, new)}")
         shown = json.loads(c.svipctl(new, "-j", "history").stdout)["moves"]
         c.end(new, "svipd")
-        newer = "handover", "gap_max_ms", "refused_ms", "outage_ms", "outage_bound"  # some releases lack these
-        return [{key: value for key, value in m.items() if key not in newer} for m in shown]
+        return shown
 
     assert read_by(old) == read_by(None)
     assert "svipd.conf.history" not in c.hosts[new].log()
@@ -220,15 +211,12 @@ MIXES = [pytest.param(crash, upgraded, marks=pytest.mark.ci if (crash, upgraded)
 
 @pytest.mark.parametrize("crash, upgraded", MIXES)
 def test_a_mixed_cluster_fails_over_once_when_the_master_crashes(make_cluster, old, crash, upgraded):
-    """A master's node that runs 0.3.0 does not tell its offset, so upgraded nodes leave the failover to the others or to Sentinel."""
     upgraded = upgraded.split()
-    informed = "h1" in upgraded or old != "0.3.0"
-    c = make_released(make_cluster, old, down_after=30000 if informed else 15000)
+    c = make_released(make_cluster, old, down_after=30000)
     for name in upgraded:
         change_to(c, name, None)
     writer = c.writer()
-    if informed:
-        eventually(lambda: all(c.instance(n)["master_offset"] is not None for n in upgraded), "they know the master's offset")
+    eventually(lambda: all(c.instance(n)["master_offset"] is not None for n in upgraded), "they know the master's offset")
     replicated = writer.acks()[-1][0]
     with c.redis("h1") as r:
         r.call("SET", "mark", "1")
@@ -239,10 +227,7 @@ def test_a_mixed_cluster_fails_over_once_when_the_master_crashes(make_cluster, o
         c.power_off("h1")
     new = c.wait_settled(but=["h1"], patience=60)
     writer.wait_writing()
-    if informed:
-        eventually(lambda: requests(c, new), "svipd has requested the failover")
-    else:
-        assert not {by for by, _ in requests(c, new)} & set(upgraded)
+    eventually(lambda: requests(c, new), "svipd has requested the failover")
     if crash == "redis":
         c.start_redis("h1")
     else:
@@ -255,10 +240,9 @@ def test_a_mixed_cluster_fails_over_once_when_the_master_crashes(make_cluster, o
         assert [number for number in writer.missing(r) if number <= replicated] == []
 
 
-@pytest.mark.ci("1.6.1")
-@pytest.mark.parametrize("old", since("0.5.0"), indirect=True)
+@pytest.mark.ci
 def test_a_block_passes_through_an_upgrade_and_a_downgrade(make_cluster, old):
-    """First under a client; then while the master is down, which is the only time at which 0.5.0 blocks."""
+    """First under a client; then while the master is down."""
     c = make_cluster(**{**DEFAULTS, "lease": LEASE}, release=old, settings={**ON, "max-data-loss": '"2s"'}, redis="appendonly yes\n")
     writer, replicas = c.writer(timeout=3), ("h2", "h3")
 
@@ -283,8 +267,7 @@ def test_a_block_passes_through_an_upgrade_and_a_downgrade(make_cluster, old):
     mend_replication(c, "h3")
     wait_priority(100, "h3")
     c.wait_replicas("h1")
-    left = [NOTE.format(100)] if old == "0.6.0" else []
-    eventually(lambda: all(priority_records(c, n) == left for n in c.nodes), "the older release removes the block's record")
+    eventually(lambda: all(priority_records(c, n) == [] for n in c.nodes), "the older release removes the block's record")
     assert_no_request_failed(writer)
 
     for name in replicas:
@@ -299,46 +282,4 @@ def test_a_block_passes_through_an_upgrade_and_a_downgrade(make_cluster, old):
         mend_replication(c, name)
     wait_priority(100, *replicas)
     c.wait_holder("h1")
-    assert_nothing_lost(c, writer, "h1")
-
-
-@pytest.mark.ci
-@pytest.mark.parametrize("old", ["0.6.0"], indirect=True)
-def test_the_notes_of_0_6_0_and_its_block_in_redis_conf_are_cleared(make_cluster, old):
-    c = make_cluster(**{**DEFAULTS, "lease": LEASE}, release=old, settings={**ON, "max-data-loss": '"2s"'}, redis="replica-priority 70\n")
-    writer = c.writer(timeout=3)
-
-    def state(name):
-        return priority(c, name), saved_priority(c, name), priority_records(c, name)
-
-    def wait_state(name, *wanted):
-        eventually(lambda: state(name) == wanted, lambda: f"{name} has {wanted}: {state(name)}")
-
-    for name in c.nodes:
-        wait_state(name, 70, 70, [NOTE.format(70)])
-    break_replication(c, "h3")
-    blocked = 0, 0, ["70 0 file blocked mymaster"]
-    wait_state("h3", *blocked)
-
-    c.end("h2", "svipd")
-    call(c, "h2", "CONFIG", "SET", "replica-priority", 0)  # with the note, 0.6.0 would take this for its own block
-    c.hosts["h2"].release = None
-    c.start_svipd("h2")
-    for name in ("h3", "h1"):
-        change_to(c, name, None)
-    time.sleep(2)
-    assert state("h3") == blocked and "restored" not in c.hosts["h3"].log()
-    mend_replication(c, "h3")
-    eventually(lambda: not any(state_file(c, n, "priorities").exists() for n in c.nodes), "all records are removed")
-    assert [state(n) for n in c.nodes] == [(70, 70, []), (0, 70, []), (70, 70, [])]
-
-    break_replication(c, "h3")
-    eventually(lambda: state("h3")[:2] == (0, 70), "this version blocks, and leaves redis.conf alone")
-    for name in c.nodes:
-        change_to(c, name, old)
-    wait_state("h3", *blocked)
-    mend_replication(c, "h3")
-    wait_state("h3", 70, 70, [NOTE.format(70)])
-    assert priority(c, "h2") == 0 and failovers(c) == 0
-    assert_no_request_failed(writer)
     assert_nothing_lost(c, writer, "h1")

@@ -6,7 +6,6 @@ import json
 import re
 import sys
 
-import baseline
 import bench
 import everyday
 import everyday_hosts
@@ -14,7 +13,7 @@ import everyday_table
 import jobs
 import pytest
 import report
-from cluster import RELEASES, REPO
+from cluster import REPO
 from prose import fill_prose
 
 pytestmark = pytest.mark.ci
@@ -128,10 +127,6 @@ def test_at_most_two_clusters_with_a_gigabyte_run_at_a_time(monkeypatch):
     assert {width for name, width in widths.items() if "segfault" in name} == {2}
     assert widths["scenes tuned segfault-untested default"] == widths["everyday segfault recommended"] == 2
     assert (widths["scenes svipd kill default"], widths["everyday kill recommended"]) == (12, 8)
-
-
-def test_the_idle_cost_is_compared_with_the_last_release():
-    assert baseline.VERSION == RELEASES[-1]
 
 
 def test_repeated_jobs_are_counted(tmp_path):

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The network's tricks: carriers and links that flap, hands that take addresses away and change them, a hundred addresses."""
 
-import itertools
 import signal
 import time
 
@@ -71,8 +70,8 @@ def test_a_long_loss_of_the_holders_link_moves_the_addresses(make_cluster, take_
     c.wait_peers()
     eventually(lambda: c.instance("h1")["state"] == "backup", "h1 is backup")
     assert (c.holders(VIP), c.holders(VIP6)) == ({new}, {new})
-    for vip in (VIP, VIP6):  # h1 had no time to say that it is no 0.1.0: the address may have been put in its place a moment later
-        assert [host for host, _ in itertools.groupby(c.observer.moves(vip))] == ["h1", new]
+    for vip in (VIP, VIP6):
+        assert c.observer.moves(vip) == ["h1", new]
 
 
 @pytest.mark.parametrize("take_away", [pull, down])

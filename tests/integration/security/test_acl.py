@@ -4,12 +4,11 @@
 import re
 import shutil
 import time
-from pathlib import Path
 
 import pytest
 
 from automatic import assert_nothing_lost, call, wait_demoted_by_svipd
-from cluster import REPO, SENTINEL_PORT, program
+from cluster import REPO, SENTINEL_PORT
 from netns import eventually, now
 from resp import RespError
 from web import wait_passing
@@ -19,9 +18,9 @@ pytestmark = pytest.mark.auto_failover_off  # unless a test sets the key
 PASSWORD = "a-password-of-this-test"
 
 
-def documented(tree=REPO):
+def documented():
     """The two lines of svipd.conf(5): for redis.conf and for sentinel.conf."""
-    lines = re.findall(r"^user svipd .*$", (tree / "doc/svipd.conf.5").read_text(), re.M)
+    lines = re.findall(r"^user svipd .*$", (REPO / "doc/svipd.conf.5").read_text(), re.M)
     assert len(lines) == 2, lines
     return [line.replace("PASSWORD", PASSWORD) + "\n" for line in lines]
 
@@ -114,14 +113,21 @@ def test_the_documented_users_suffice_for_every_feature(make_cluster):
     ready()
 
 
+# The users of an earlier manual, which have fewer rights than today's. They are still in the files of those who have followed it.
+EARLIER_REDIS_USER = (
+    f"user svipd on >{PASSWORD} resetkeys resetchannels -@all +ping +role +info +client|pause +client|unpause +client|kill "
+    "+replicaof +config|get +config|set +config|rewrite +command|list\n")
+EARLIER_SENTINEL_USER = (
+    f"user svipd on >{PASSWORD} resetkeys resetchannels &+* &-* -@all +ping +subscribe +sentinel|myid +sentinel|master "
+    "+sentinel|get-master-addr-by-name +sentinel|sentinels +sentinel|replicas +sentinel|ckquorum +sentinel|failover "
+    "+sentinel|info-cache +info\n")
+
+
 @pytest.mark.ci
 @pytest.mark.parametrize("event", ["handover", "crash"])
-def test_the_users_that_0_4_0_documented_keep_its_features(make_cluster, event):
+def test_the_users_of_an_earlier_manual_keep_their_features(make_cluster, event):
     """An upgrade of svipd does not change the ACLs."""
-    try:
-        redis, sentinel = documented(Path(program("svipd", "0.4.0")).parent)
-    except FileNotFoundError as error:
-        pytest.skip(str(error))
+    redis, sentinel = EARLIER_REDIS_USER, EARLIER_SENTINEL_USER
     c = make_cluster(start=False, redis=redis, sentinel=sentinel, lease=2.0, down_after=30000, settings={"auto-failover": "on"})
     use_own_user(c)
     c.start()

@@ -9,7 +9,7 @@ import time
 import pytest
 
 from automatic import DEFAULTS, ON, call, make_automatic
-from cluster import AUTOMATIC_RELEASES, program
+from cluster import RELEASES, program
 from netns import eventually, now
 from restarts import replace, restart
 
@@ -109,15 +109,14 @@ def test_the_outage_is_the_one_that_a_client_had(make_cluster, fault):
 
 
 @pytest.mark.auto_failover_off
-@pytest.mark.parametrize("release", AUTOMATIC_RELEASES)
-def test_an_older_node_makes_the_outage_a_bound_and_erases_none(make_cluster, release):
+@pytest.mark.parametrize("release", RELEASES)
+def test_a_mixed_cluster_measures_the_whole_outage_and_keeps_it(make_cluster, release):
     release_or_skip(release)
     c = make_cluster(start=False)
     c.hosts["h1"].release = release
     c.start()
     holder = "h1"
-    measures = AUTOMATIC_RELEASES.index(release) >= AUTOMATIC_RELEASES.index("0.9.0")  # from then on, the old holder reports the whole outage
-    for bound in None if measures else "lower", None:
+    for _ in range(2):
         c.wait_holder(holder)
         c.wait_peers()
         c.wait_sentinels()
@@ -126,7 +125,7 @@ def test_an_older_node_makes_the_outage_a_bound_and_erases_none(make_cluster, re
         for name in c.nodes:
             last(c, name, old, holder, "switchover")
         for name in "h2", "h3":
-            eventually(lambda: newest(c, name)["outage_bound"] == bound, lambda: f"{newest(c, name)}")
+            eventually(lambda: newest(c, name)["outage_bound"] is None, lambda: f"{newest(c, name)}")
     eventually(lambda: "unwritable_ms" in stored(c, "h2").read_text(), "the measurement is stored")
     for version in release, None:
         replace(c, "h2", version)
@@ -176,19 +175,6 @@ def test_an_outage_is_a_line_and_a_lost_heartbeat_is_none(cluster):
     last(c, "h3", "h1", c.wait_settled(but=["h1"]), "redis-down")
 
 
-@pytest.mark.auto_failover_off
-def test_restarts_of_svipd_invent_no_outage_even_on_a_peer_with_0_7_0(make_cluster):
-    release_or_skip("0.7.0")
-    c = make_cluster(lease=4.0)
-    replace(c, "h3", "0.7.0")
-    c.wait_peers()
-    before = agreed(c, c.nodes)
-    for _ in range(10):
-        replace(c, "h1", None)
-        time.sleep(1.2)
-    assert c.observer.moves(c.all_vips()[0]) == ["h1"] and agreed(c, c.nodes) == before
-
-
 def test_a_stop_stores_when_the_vip_was_last_held(make_cluster):
     c = make_cluster()
     path = stored(c, "h2")
@@ -217,11 +203,10 @@ def test_an_outage_of_all_hosts_has_a_bound(make_cluster):
 
 
 @pytest.mark.ci
-def test_refused_writes_and_a_reset_of_the_sentinels_are_shared_with_0_7_0(make_cluster):
-    """0.7.0 knows neither, so it must accept them in a peer's list and in the file, and its own lists must not erase them."""
-    release_or_skip("0.7.0")
+def test_refused_writes_and_a_reset_of_the_sentinels_are_shared_with_the_last_release(make_cluster):
+    release_or_skip(RELEASES[-1])
     c = make_cluster(**DEFAULTS, settings=ON, redis="appendonly yes\nmin-replicas-to-write 1\n")
-    replace(c, "h3", "0.7.0")
+    replace(c, "h3", RELEASES[-1])
     c.wait_peers()
     writer = c.writer()
     for name in "h2", "h3":
@@ -258,7 +243,7 @@ def test_refused_writes_and_a_reset_of_the_sentinels_are_shared_with_0_7_0(make_
 
     same_lines("h3")
     assert "last_held_us" in json.loads(stored(c, "h2").read_text())
-    for release in "0.7.0", None:
+    for release in RELEASES[-1], None:
         replace(c, "h2", release)
         c.wait_peers()
         same_lines("h2")
@@ -277,27 +262,3 @@ def test_a_file_that_cannot_be_read_is_kept(cluster):
         eventually(lambda: (kept := path.with_name(path.name + "~")).exists() and kept.read_text() == text, "it is moved aside")
         last(c, "h2", None, "h1", "svipd-started")  # from its peers
         stored(c, "h2")
-
-
-@pytest.mark.auto_failover_off
-def test_the_file_and_the_peers_of_0_3_0_still_work(make_cluster):
-    release_or_skip("0.3.0")
-    c = make_cluster(start=False)
-    c.hosts["h3"].release = "0.3.0"
-    c.start()
-    c.wait_holder("h1")
-    c.wait_peers()
-    c.wait_sentinels()
-    c.handover("h1")
-    new = c.wait_settled(but=["h1"])
-    last(c, "h3", "h1", new, "switchover")
-    stored(c, "h3")
-    for release in None, "0.3.0", None:
-        c.end("h3", "svipd")
-        c.hosts["h3"].release = release
-        c.start_svipd("h3")
-        c.wait_peers()
-        if not release:
-            agreed(c, c.nodes)
-        eventually(lambda: [m[:3] for m in moves(c, "h3")].count(("h1", new, "switchover")) == 1, lambda: f"{moves(c, 'h3')}")
-        stored(c, "h3")

@@ -43,16 +43,14 @@ function row(name, before, after) {
 }
 $0 == "NEW" { is_new = 1 }
 /^# (rule|exception) .* not checked$/ { unchecked[$3] }
-$1 != "seed" || NF < 8 { next }
-# A list from 1.1.0 has no hash of the reports.
-$9 != "reports" { $8 = $8 " reports -"; $0 = $0; no_reports = 1 }
+$1 != "seed" || NF < 10 { next }
 !is_new { old[$2] = $0; next }
 $2 in old {
 	seeds++
 	add("old", old[$2])
 	add("new", $0)
 	split(old[$2], was)
-	reported = !no_reports && was[10] "" != $10 ""
+	reported = was[10] "" != $10 ""
 	if (was[4] != $4 || was[6] != $6 || was[8] "" != $8 "" || reported) {
 		differ++
 		hashes += was[8] "" != $8 ""
@@ -65,8 +63,8 @@ END {
 		print "compare.sh: the two sides list no common seed; was the output saved with -l?" >"/dev/stderr"
 		exit 2
 	}
-	printf "%d of %d seeds differ, %d of them in their commands%s\n", differ, seeds, hashes,
-	    no_reports ? "; one side lists no reports" : " and " (reports + 0) " in their reports"
+	printf "%d of %d seeds differ, %d of them in their commands and %d in their reports\n", differ,
+	    seeds, hashes, reports
 	printf "%-20s %10s %10s %10s\n", "", "old", "new", "change"
 	row("seconds of outage", outage["old"], outage["new"])
 	row("lost writes", lost["old"], lost["new"])
