@@ -14,8 +14,8 @@ svip_version=$(echo "$PACKAGE_VERSION" | tr . ' ')
 set -- $svip_version
 AC_DEFINE_UNQUOTED([SVIPD_VERSION_NUMBER], [$(($[1] << 16 | $[2] << 8 | $[3]))], [the version as a number])
 
-# The documented paths are /etc/svipd and /run/svipd, whatever the prefix is. Who says --sysconfdir means it, and who has a configuration below
-# the prefix, where 0.1.0 looked for it, keeps it.
+# The documented paths are /etc/svipd and /run/svipd, whatever the prefix is. An explicit --sysconfdir overrides that. So does a
+# configuration that is already stored below the prefix.
 configdir=/etc/svipd
 AS_IF([test "x$sysconfdir" != 'x${prefix}/etc' || test -d "$prefix/etc/svipd"],
     [configdir='${sysconfdir}/svipd'])

@@ -104,7 +104,8 @@ needrestartdir = $(sysconfdir)/needrestart/conf.d
 # These units get stop-order.conf, because svipd-stop.service cannot or must not name them. The templates are Debian's. redis and valkey
 # are aliases on Debian, and redis and redis-sentinel are aliases with Fedora's valkey-compat-redis.
 drop_in_units = redis-server@ redis-sentinel@ valkey-server@ valkey-sentinel@ redis redis-sentinel valkey
-# Up to 1.5.0, the drop-in was called svipd.conf. The manual gives that name to drop-ins in /etc, which would hide this one.
+# The drop-in is not called svipd.conf, because the manual gives that name to drop-ins in /etc, which would hide it. An earlier
+# installation may have left one of that name, which is removed.
 install-data-local:
 	test -z "$(systemdsystemunitdir)" || for unit in $(drop_in_units); do \
 		d="$(DESTDIR)$(systemdsystemunitdir)/$$unit.service.d"; \

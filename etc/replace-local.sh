@@ -20,7 +20,7 @@ replace_local()
 		rm -rf "/usr/local/${file:?}"
 	done
 	rm -f /usr/local/lib/systemd/system/*.service.d/svipd-stop.conf
-	rm -f /usr/local/lib/systemd/system/*@.service.d/svipd.conf # up to 1.5.0
+	rm -f /usr/local/lib/systemd/system/*@.service.d/svipd.conf # an earlier name of that drop-in
 	link=/etc/systemd/system/multi-user.target.wants/svipd.service
 	[ ! -L $link ] || ln -sf /usr/lib/systemd/system/svipd.service $link
 	! grep -qs /usr/local/sbin/svipd /etc/init.d/svipd || rm /etc/init.d/svipd

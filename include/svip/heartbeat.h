@@ -54,7 +54,7 @@ struct hb_instance {
 
 /*
  * An extension field, for peers that know its key (not 0). Two of them are encoded as one instance
- * with an unused id, so that svipd 0.1.0 skips them.
+ * with an unused id.
  */
 struct hb_word {
 	uint64_t key, value;
@@ -62,18 +62,17 @@ struct hb_word {
 
 /*
  * An instance's record may be followed by a second struct hb_instance, for holding by the peers'
- * consent (src/core/consent.c). Its id is the instance's id XOR HB_CONSENT; svipd 0.1.0 does not
- * know that id, and skips the record. claim_id is the sender's request for consent, and claim_epoch
- * the epoch of the failover that promotes the sender. state is 1 if every node except the holder
- * has granted the request. yield_id is the peer's request that the sender has granted.
+ * consent (src/core/consent.c). Its id is the instance's id XOR HB_CONSENT. claim_id is the
+ * sender's request for consent, and claim_epoch the epoch of the failover that promotes the sender.
+ * state is 1 if every node except the holder has granted the request. yield_id is the peer's
+ * request that the sender has granted.
  */
 #define HB_CONSENT 0x7376697061736b73u /* "svipasks" */
 
 /*
- * Like HB_CONSENT, for a request to keep the addresses without a majority of the Sentinels. It has
- * its own value so that svipd 0.2.0 skips it, too. claim_epoch is the epoch at which the Sentinels
- * last reported the sender as master. state 1 means that the request in yield_id is refused, not
- * granted.
+ * Like HB_CONSENT, for a request to keep the addresses without a majority of the Sentinels.
+ * claim_epoch is the epoch at which the Sentinels last reported the sender as master. state 1 means
+ * that the request in yield_id is refused, not granted.
  */
 #define HB_KEEP 0x737669706b656570u /* "svipkeep" */
 

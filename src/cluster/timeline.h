@@ -58,8 +58,8 @@ struct timeline {
 void timeline_read(struct timeline *, uint64_t epoch, const struct replication_info *, svip_ms at);
 
 /*
- * Adds a sample of which only the offset is known. If timeline_amend() never follows, as with a
- * peer that runs 0.5.0, every advance of the offset counts as a write.
+ * Adds a sample of which only the offset is known. If timeline_amend() never follows, because
+ * the `changes` records are lost, every advance of the offset counts as a write.
  */
 void timeline_add(struct timeline *, uint64_t epoch, const struct position *, svip_ms at);
 

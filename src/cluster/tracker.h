@@ -28,7 +28,7 @@ enum tracker_stage {
 /* All zero at first. */
 struct tracker {
 	struct request request; /* the last failover that any node has requested */
-	/* The bare report of auto-failover's last request, which is all that svipd 0.4.0 sends. */
+	/* The bare report of auto-failover's last request, in case its record is lost. */
 	struct tracker_report {
 		uint64_t epoch;    /* of the master that it replaces */
 		svip_ms at, until; /* a new master counts as its result between these times */

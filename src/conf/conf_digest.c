@@ -94,8 +94,8 @@ value_text(const struct conf_key *key, const void *from, int i, enum conf_part p
 		return *(const uint16_t *)from != 0 ? text_of("%d", *(const uint16_t *)from) : "";
 	/*
 	 * Write on-quorum-loss = consent, the default, as `release` in digests and not at all in
-	 * files. Up to svipd 0.2.0 the default was `release`, and `consent` an error. An unchanged
-	 * file must keep its digest, and those versions must be able to read what is stored.
+	 * files. Peers compare the digests, and the lease file stores one, so an unchanged file
+	 * must keep its digest across an upgrade.
 	 */
 	if (key->to == offsetof(struct settings, on_quorum_loss) && key->where == CONF_GLOBAL &&
 	    *n == SET_LOSS_CONSENT)

@@ -83,7 +83,7 @@ static const struct conf_key keys[] = {
 	    .words = on_off },
 	{ "observe", CONF_GLOBAL, conf_switch, .to = SET(observe), "off", .words = on_off,
 	    .restart = true },
-	/* client-check is in no digest, so that the digest stays as svipd 0.1.0 computes it. */
+	/* client-check is in no digest, for the reason above. */
 	{ "client-check", CONF_GLOBAL, conf_client_check, .to = 0, "on", 1, UINT16_MAX,
 	    .words = on_off, .part = CONF_OWN },
 	{ "client-check", CONF_VIP, conf_port, .to = VIP(client_port), NULL, 1, UINT16_MAX,

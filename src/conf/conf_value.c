@@ -268,7 +268,7 @@ conf_script(struct conf_loader *l, const struct conf_value *v, void *to)
 
 	/*
 	 * A script that is acceptable for `user` but not for script-user is not run. That is only a
-	 * warning, because svipd 0.1.0 accepted such files.
+	 * warning, because such a file may be stored and in use, and svipd must start with it.
 	 */
 	if (l->host == NULL || (why != NULL && script_run_fault(v->text, l->set->ids.user) != NULL))
 		return conf_access_fault(l, v->text, F_OK) ?: why;

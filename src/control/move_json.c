@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Encodes and decodes the records of VIP moves. svipd 0.3.0 displays every element of "moves" in
- * the history file, so that array must have only the records that users should see. All other data
- * goes into members that 0.3.0 ignores.
+ * Encodes and decodes the records of VIP moves. In the history file, "moves" must have only the
+ * records that users should see. The others go into "masters".
  */
 #include "move_json.h"
 

@@ -384,7 +384,7 @@ move_list_has_holder(const struct move_list *l, const char *name)
 		if (strcmp(l->last_held[i].name, name) == 0)
 			return true;
 	}
-	/* Releases before 0.8.0 have stored no `last_held`, and peers never send it. */
+	/* A stored history may lack `last_held`, and peers never send it. */
 	for (int i = 0; i < l->n; i++) {
 		if (l->entry[i].move.held && strcmp(l->entry[i].move.name, name) == 0)
 			return true;

@@ -37,7 +37,7 @@ typedef struct json_t *report_teller(const struct report *, int instance, int wh
 /* Returns an array of tell()'s results for the requested instances that the core has. */
 struct json_t *report_instances(const struct report *, report_teller *tell, int who);
 
-/* Returns a peer's release, such as "0.5.0", or NULL if it is unknown. */
+/* Returns a peer's release, such as "2.0.0", or NULL if it is unknown. */
 const char *report_peer_version(const struct peer *);
 
 /* Returns untrusted text as a JSON string of printable ASCII, or JSON null for NULL and "". */

@@ -278,7 +278,7 @@ peer_guard_max(const struct core *c)
 			continue;
 		/*
 		 * A peer that advertises more than the least guard has no nftables. Assume at least
-		 * unheard_ms, because svipd 0.1.0 advertises too little if clock-drift is large.
+		 * unheard_ms, so that safety does not depend on its allowing for clock-drift.
 		 */
 		if (!p->heard_config || theirs > guard->least_ms)
 			theirs = max_ms(theirs, guard->unheard_ms);

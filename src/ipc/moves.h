@@ -47,7 +47,7 @@ struct move {
 	char name[SVIP_NAME_MAX];
 	/* The Sentinel epoch of the new master. */
 	uint64_t epoch;
-	bool legacy; /* from svipd 0.3.0, which recorded no epoch */
+	bool legacy; /* a stored record of the first format, which has no epoch */
 	/* The nodes that the VIP moved from and to; family 0 if unknown. */
 	struct svip_addr from, to;
 	enum move_why why;
@@ -94,7 +94,7 @@ struct move {
 
 	/* The replication id and offset at which the new master was promoted. */
 	struct position fork;
-	bool has_keys; /* not dataset_emptied() then; false in the records of older releases */
+	bool has_keys; /* not dataset_emptied() then; false if a stored record lacks the field */
 	bool rejected; /* it had rejected replicated commands, which its offset does not show */
 	/* The writes that it lacked then, as max-data-loss measured; 0: unknown. */
 	svip_ms lacked_ms;

@@ -8,10 +8,9 @@
  * The fields are the old priority, the epoch, `file` or `memory` (in_file), and the master name.
  *
  * Version 2 has `steered` or `blocked` before the name. It is written only while there is a block.
- * svipd 0.4.0 cannot end one: it warns of this version, and leaves the file for a later upgrade.
  *
- * svipd 0.6.0 also noted the operator's priority, as a `steered` record with the epoch
- * PRIORITY_NOTED. There is nothing to restore for such a record.
+ * A stored file may have a `steered` record with the epoch PRIORITY_NOTED. That is only a note of
+ * the operator's priority, so there is nothing to restore.
  */
 #ifndef PRIORITY_PRIORITY_FILE_H
 #define PRIORITY_PRIORITY_FILE_H

@@ -146,8 +146,8 @@ resume_change(struct settings *file, struct settings *before, struct settings *n
 	r->withdrawn = has_remark(".before", RESUME_WITHDRAWN);
 	if (!r->withdrawn && !exists(".next")) {
 		/*
-		 * FILE.next is missing after an older svipd, or a crash in `config apply`. Use FILE
-		 * in its place if that gives a valid change.
+		 * FILE.next is missing after a crash in `config apply`. Use FILE in its place
+		 * if that gives a valid change.
 		 */
 		if (before != NULL && pending_applied(file, before) && is_change(before, file))
 			next = copy = change_both(file, file, why);

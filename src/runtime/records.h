@@ -21,8 +21,8 @@ void records_queue(enum record_kind, int instance, records_fill *);
 bool records_queued(void);
 
 /*
- * Moves queued records into an empty heartbeat, as many as fit. They are all of one kind, because
- * svipd 0.4.0 stops reading at a record of another kind.
+ * Moves queued records into an empty heartbeat, as many as fit. They are all of the first kind that
+ * is queued, so the kinds are sent in the order of enum record_kind.
  */
 void records_put(struct heartbeat *);
 

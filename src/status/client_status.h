@@ -46,7 +46,7 @@ clients_fenced_port(const struct settings *set, const struct set_instance *conf)
 	return set->observe || set_client_port(set, conf) != 0 ? 0 : conf->fenced_port;
 }
 
-/* How a node has ever reached the VIP. svipd 0.8.0 and earlier tell only 0 from other values. */
+/* How a node has ever reached the VIP. */
 enum { CLIENTS_REACHED = 1, CLIENTS_REACHED_ON_INTERFACE = 2 };
 
 /*
@@ -58,7 +58,7 @@ struct clients_found {
 	/*
 	 * What would keep clients out if that node held the VIP (enum clients_word), and the index
 	 * of the affected address. CLIENTS_REFUSED: nothing listens there. CLIENTS_UNREACHABLE: the
-	 * VIP is configured on the wrong interface, which 1.0.0 and earlier neither say nor heed.
+	 * VIP is configured on the wrong interface.
 	 */
 	uint8_t here, here_address;
 	/* These are an enum node_redis and an enum node_obstacle (node_report.h). */

@@ -8,8 +8,7 @@
 
 #include "slot.h"
 
-/* The numbers of both enums are sent in heartbeats (doc/PROTOCOL.md). Versions before 0.3.0
- * send 0. */
+/* The numbers of both enums are sent in heartbeats (doc/PROTOCOL.md). */
 enum node_redis {
 	NODE_REDIS_UNKNOWN,
 	NODE_REDIS_MASTER,

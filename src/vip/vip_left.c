@@ -93,8 +93,8 @@ has_name(const struct left *t, const char *cluster)
 
 /*
  * Decides from one fenced address whether a table is ours. Each such set element has the id of the
- * svipd that owns it. Owner 0 means that svipd 0.1.0 made the table, or that it comes from a saved
- * ruleset. Such a table is ours if it has our cluster's name, or fences an address of ours.
+ * svipd that owns it. Owner 0 means that the table comes from a saved ruleset. Such a table is ours
+ * if it has our cluster's name, or fences an address of ours.
  */
 static void
 judge(void *ctx, const struct nft_info *info)

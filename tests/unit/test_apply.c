@@ -567,7 +567,6 @@ ask_progress(void *arg)
 	q->j = apply_json(&node[q->node].a, &node[q->node].set);
 }
 
-/* As svipctl of 0.1.0 reads it. */
 static void
 assert_progress(int i, bool ok, bool running, const char *verdicts, const char *message)
 {

@@ -72,7 +72,7 @@ digests_show_what_differs(void **state)
 		{ "ttl-min = 1", "a" },
 		{ "observe = on", "a" },
 		{ "on-quorum-loss = hold", "a" },
-		/* the default of 0.2.0, whose digest a file without the key must keep */
+		/* a file without the key has this digest, too */
 		{ "on-quorum-loss = release", "" },
 		{ "on-conflict = yield-and-fault", "a" },
 		{ "on-conflict = defend", "" },

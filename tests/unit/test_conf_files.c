@@ -473,7 +473,7 @@ a_script_belongs_to_root_or_to_the_user_that_runs_it(void **state)
 	settings_free(load_ok(text));
 	settings_free(load_ok(text)); /* a reload remembers who they are */
 	assert_int_equal(chown(temp_path("run"), getpwnam("nobody")->pw_uid, 0), 0);
-	settings_free(load_ok(text)); /* as svipd 0.1.0 did; the script isn't run */
+	settings_free(load_ok(text)); /* only a warning; the script isn't run */
 	assert_told("belongs neither to root nor to script-user");
 	assert_int_equal(chown(temp_path("run"), 12345, 0), 0);
 	assert_null(load(text));

@@ -401,7 +401,7 @@ outage_of(const struct move_list *l)
 	return text;
 }
 
-/* A release before 0.9.0 passes a record on as m[0] is: without what the old holder measured. */
+/* m[0] is the new holder's record, which lacks what the old holder has measured. */
 static void
 the_outage_is_a_lower_bound_until_the_old_holder_has_reported(void **state)
 {
