@@ -115,7 +115,7 @@ void conf_summary(const struct settings *, FILE *);
 /*
  * Returns how long a VIP may outlast its lease without nftables, when only the address lifetime
  * removes it: `guard`, or more if that is too short for `clock-drift`. The value is sent in
- * heartbeats. It is not part of the digests, because svipd 0.1.0 lacks this rule.
+ * heartbeats. It is not part of the digests, because it follows from settings that are.
  */
 svip_ms conf_guard_lifetime_ms(const struct settings *);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * The records that nodes exchange about an instance besides its state (doc/PROTOCOL.md). Each is
- * encoded as an instance whose id no instance has, so that older releases skip it. Does no I/O.
+ * encoded as an instance whose id no instance has, so a peer skips unknown kinds. Does no I/O.
  */
 #ifndef WIRE_RECORD_H
 #define WIRE_RECORD_H

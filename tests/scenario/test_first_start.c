@@ -250,7 +250,7 @@ STORY(a_cluster_that_has_worked_moves_a_master_whose_svipd_does_not_start)
 
 /*
  * 0: the moves of other masters have pushed this one's out of the history.
- * 1: svipd 0.3.0 has written the history, which has no more than these fields.
+ * 1: the history has the first stored format, with no more than these fields.
  */
 SWEEP_BY(either_part_of_the_stored_history_proves_a_holder, 0, 1, 1)
 {
