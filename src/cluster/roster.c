@@ -156,6 +156,8 @@ roster_read_info(struct roster_entry *e, const struct redisReply *reply, svip_ms
 	if (e->record != NULL && aof != AOF_UNKNOWN)
 		redis_record_note(e->record, FACT_AOF, aof, now);
 	readiness_reply_writes(reply, info);
+	e->profile.asked = now;
+	e->profile.received = clock_ms();
 	if (info->maxmemory != before.maxmemory)
 		e->evicted = 0;
 	else if (info->evicted > before.evicted)

@@ -74,7 +74,7 @@ void roster_close_idle(struct roster *);
 void roster_forget_query(struct roster_entry *);
 void roster_clear(struct roster *);
 
-/* Updates a profile from a reply to INFO. */
+/* Updates a profile from a reply to INFO that has just arrived. `now` is when it was asked for. */
 void roster_read_info(struct roster_entry *, const struct redisReply *, svip_ms now);
 /* Updates what depends on a replica's link. Call it after roster_read_info(). */
 void roster_read_link(struct roster_entry *, const struct replication_info *);

@@ -118,6 +118,7 @@ readiness_reply_writes(const struct redisReply *r, struct readiness_writes *out)
 		{ "unexpected_error_replies", &out->rejected },
 		{ "connected_clients", &out->clients },
 		{ "maxclients", &out->maxclients },
+		{ "server_time_usec", &out->time_us },
 		{ "tcp_port", &out->port },
 		{ "errorstat_NOPERM", &out->denied },
 		{ "errorstat_WRONGPASS", &out->failed_logins },

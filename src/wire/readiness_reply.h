@@ -45,7 +45,8 @@ struct readiness_writes {
 	/* Redis' own FAILOVER command is under way: it pauses writes, and refuses REPLICAOF. */
 	bool in_failover;
 	uint64_t clients, maxclients;
-	uint64_t port; /* on which it listens; its TLS port only if it has no other */
+	uint64_t time_us; /* its wall clock; Redis 6.2 and later */
+	uint64_t port;    /* on which it listens; its TLS port only if it has no other */
 };
 void readiness_reply_writes(const struct redisReply *, struct readiness_writes *);
 

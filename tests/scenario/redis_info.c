@@ -116,8 +116,9 @@ persistence(const struct redis *r, struct reply *text)
 	    "rdb_last_save_time:%lld\r\nrdb_last_bgsave_status:%s\r\nrdb_saves:%d\r\n"
 	    "rdb_last_load_keys_expired:%u\r\nrdb_last_load_keys_loaded:%u\r\n"
 	    "aof_enabled:%d\r\naof_rewrite_in_progress:%d\r\naof_last_write_status:%s\r\n",
-	    fake_redis_loading(r), is_starting(r) ? 0 : r->changes, (long long)r->saved / 1000,
-	    r->disk_error ? "err" : "ok", r->saves, r->expired_at_load,
+	    fake_redis_loading(r), is_starting(r) ? 0 : r->changes,
+	    (long long)(r->saved + r->clock_ahead_ms) / 1000, r->disk_error ? "err" : "ok",
+	    r->saves, r->expired_at_load,
 	    fake_redis_loading(r) ? MIN(keys(r), r->keys_loaded) : r->keys_loaded, aof,
 	    r->rewrite != NO_REWRITE, r->aof_error ? "err" : "ok");
 	reply_raw(text, "aof_current_rewrite_time_sec:%lld\r\naof_last_bgrewrite_status:%s\r\n",
@@ -168,7 +169,8 @@ fake_redis_info(int h, const struct words *asked, struct reply *out)
 		    "# Server\r\nredis_version:7.0.15\r\nredis_mode:standalone\r\nrun_id:%s\r\n"
 		    "tcp_port:%d\r\nserver_time_usec:%lld\r\nuptime_in_seconds:%lld\r\n",
 		    reply_id(r->run_id), r->port_forwarded ? REDIS_PORT : fake_redis_port(h),
-		    (long long)world_ms() * 1000, (long long)(world_ms() - r->started) / 1000);
+		    (long long)(world_ms() + r->clock_ahead_ms) * 1000,
+		    (long long)(world_ms() - r->started) / 1000);
 	if (wants(asked, "clients"))
 		reply_raw(&text, "# Clients\r\nconnected_clients:%d\r\nmaxclients:%d\r\n",
 		    r->clients, r->maxclients ?: 10000);

@@ -658,3 +658,76 @@ STORY(a_hidden_replica_that_is_down_is_no_obstacle)
 	crash_redis(A);
 	expect(3000, "host.B takes the VIP");
 }
+
+/* ---- clocks ---- */
+
+enum { HOURS_8 = 8 * 3600000 };
+
+SWEEP_BY(a_replica_whose_clock_is_far_ahead_is_passed_over, 0, 3, 1)
+{
+	start();
+	tell_redis(C, "CONFIG SET replica-priority 50");
+	world->redis[C].clock_ahead_ms = HOURS_8;
+	run(NOTICE_MS);
+	all_say("the replica 10.0.0.13:6379 has a clock that is 8 h 0 min ahead");
+	SAYS(svipctl(A, "status"), "replica-clock");
+	move_master(at);
+	run(5000); /* a stop waits up to 11 s for Sentinel to read the priority */
+	CHECK(master() == B && healthy());
+	never("redis.C becomes a master");
+}
+
+/* Both replicas would expire the keys that the master has stamped. If `at` is 1, it stays down. */
+SWEEP_BY(a_master_whose_clock_is_behind_is_waited_for_but_not_for_good, 0, 1, 1)
+{
+	start(.before = aof_everywhere);
+	world->redis[B].clock_ahead_ms = world->redis[C].clock_ahead_ms = HOURS_8;
+	run(NOTICE_MS);
+	crash_redis(A);
+	run(2000);
+	if (at == 0)
+		start_redis(A, disk_of(A), 0);
+	run(12000);
+	CHECK(healthy() && (master() == A) == (at == 0));
+}
+
+SWEEP_BY(a_clock_that_is_behind_or_a_little_ahead_changes_nothing, 0, 1, 1)
+{
+	start();
+	tell_redis(C, "CONFIG SET replica-priority 50");
+	if (at == 0)
+		world->redis[C].clock_ahead_ms = 9000;
+	else
+		world->redis[A].clock_ahead_ms = HOURS_8;
+	run(2 * NOTICE_MS);
+	is_silent();
+	crash_redis(A);
+	expect(1500, "host.C takes the VIP");
+}
+
+STORY(a_clock_that_has_been_corrected_no_longer_counts)
+{
+	start();
+	tell_redis(C, "CONFIG SET replica-priority 50");
+	world->redis[C].clock_ahead_ms = HOURS_8;
+	run(NOTICE_MS);
+	SAYS(svipctl_health(A), "WARNING*clock");
+	world->redis[C].clock_ahead_ms = 0;
+	run(NOTICE_MS);
+	is_silent();
+	crash_redis(A);
+	expect(1500, "host.C takes the VIP");
+}
+
+/* The master's last INFO is then much older than the replicas'. */
+STORY(a_long_outage_of_the_master_is_no_difference_of_the_clocks)
+{
+	start();
+	SAYS(svipctl(B, "auto-failover pause"), SUCCESS);
+	for (int h = A; h <= C; h++)
+		tell_sentinel(h, "SENTINEL SET mymaster down-after-milliseconds 600000");
+	crash_redis(A);
+	run(50000);
+	SAYS(svipctl_handover(B, "force"), "!clock");
+	CHECK(master() != A);
+}

@@ -246,6 +246,46 @@ rejected_commands_count_on_any_replica(void **state)
 	GRADE(master.info.rejected = 100, NONE);
 }
 
+/* Lets that server's clock read `ahead_ms` more than a correct one while svipd's reads `at`. */
+static void
+read_clock(struct profile *of, svip_ms at, svip_ms ahead_ms)
+{
+	of->info.time_us = (uint64_t)(INT64_C(1800000000000) + at + ahead_ms) * 1000;
+	of->asked = at - 1;
+	of->received = at + 1;
+}
+
+static void
+set_clocks(svip_ms master_ms, svip_ms replica_ms)
+{
+	read_clock(&master, 1000000, master_ms);
+	read_clock(&replica, 1000000, replica_ms);
+}
+
+static void
+a_replicas_clock_may_not_be_far_ahead_of_the_masters(void **state)
+{
+	enum { HOURS_8 = 8 * 3600000 };
+
+	GRADE(set_clocks(0, HOURS_8), DOUBT);
+	says("replica-clock", "has a clock that is 8 h 0 min ahead", "on 10.0.0.12 and 10.0.0.11");
+	GRADE(set_clocks(-HOURS_8, 0), DOUBT);
+	GRADE(set_clocks(0, 31000), DOUBT);
+	GRADE(set_clocks(0, 30000), NONE);
+	GRADE(set_clocks(0, -HOURS_8), NONE);
+	GRADE(set_clocks(HOURS_8, HOURS_8), NONE);
+	GRADE((set_clocks(0, HOURS_8), pair.promotable = false), NONE);
+	GRADE((set_clocks(0, HOURS_8), master.info.time_us = 0), NONE);
+}
+
+static void
+a_slow_or_old_reply_is_no_difference_of_the_clocks(void **state)
+{
+	GRADE((set_clocks(0, 0), replica.asked -= 60000), NONE);
+	GRADE((set_clocks(0, 0), master.received += 60000), NONE);
+	GRADE((set_clocks(0, 0), read_clock(&master, 1000, 0)), NONE);
+}
+
 static void
 a_rejected_login_is_an_obstacle(void **state)
 {
@@ -425,6 +465,8 @@ main(void)
 		cmocka_unit_test(a_replica_needs_the_masters_tls_port),
 		cmocka_unit_test(a_smaller_maxclients_counts_once_the_clients_exceed_it),
 		cmocka_unit_test(rejected_commands_count_on_any_replica),
+		cmocka_unit_test(a_replicas_clock_may_not_be_far_ahead_of_the_masters),
+		cmocka_unit_test(a_slow_or_old_reply_is_no_difference_of_the_clocks),
 		cmocka_unit_test(a_rejected_login_is_an_obstacle),
 		cmocka_unit_test(the_master_must_be_able_to_rejoin),
 		cmocka_unit_test(the_master_must_keep_its_name_as_a_replica),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""What the checklist in doc/OPERATE.md says about clocks, max-data-loss and the gateway."""
+"""What the checklist in doc/OPERATE.md says about max-data-loss and the gateway."""
 
 import re
 import shutil
@@ -31,13 +31,6 @@ class RoutedHost(Host):
 
     def change_route(self, verb):
         ip(f"route {verb} default via {self.c.address('client')}", ns=self.host.ns)
-
-
-@pytest.mark.ci
-def test_the_checklist_does_not_make_redis_wait_for_a_time_server():
-    """With systemd's usual way of doing that, Redis never starts unless a time server answers."""
-    step, = (step for step in re.split(r"\n\d+\. ", CHECKLIST) if "Synchronise the clocks" in step)
-    assert not re.search(r"\bboot|before Redis|time-sync|-wait", step)
 
 
 @pytest.mark.soak
