@@ -8,18 +8,6 @@
 /* Within this time a node gets samples of the master, or its peers' measurements, if any exist. */
 enum { HEARD_MS = 3000 };
 
-/*
- * limit_ms is reduced by one sample period, because the master may have lived on until its next
- * sample was due.
- */
-struct position
-max_loss_needed(const struct timeline *log, uint64_t epoch, svip_ms alive, svip_ms limit_ms)
-{
-	if (limit_ms == 0)
-		return (struct position){ 0 };
-	return timeline_within(log, epoch, alive, limit_ms - TIMELINE_POLL_MS);
-}
-
 bool
 max_loss_all_excluded(const struct survey *f)
 {
@@ -199,7 +187,9 @@ static bool
 is_within_limit(const struct timeline *log, const struct master_view *m, const struct dataset *d,
     const struct max_loss_lack *lack, svip_ms limit_ms)
 {
-	struct position tolerated = max_loss_needed(log, m->epoch, m->alive, limit_ms);
+	/* The master may have lived on until its next sample was due. */
+	struct position tolerated =
+	    timeline_within(log, m->epoch, m->alive, limit_ms - TIMELINE_POLL_MS);
 
 	if (is_named_master(m, d))
 		return true;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The rules of max-data-loss: which replicas may replace a dead master, and which ones are kept
- * from Sentinel with replica-priority 0. Such a replica is called blocked. Pure.
+ * The rules of max-data-loss: which replicas are kept from Sentinel with replica-priority 0. Such a
+ * replica is called blocked. The limit only forbids, and never permits a failover. Pure.
  *
  * A replica is blocked as soon as it lacks too much, whatever the master's state, and stays so
  * until it has caught up. So nothing has to be proved after a fault.
@@ -16,13 +16,6 @@
 #include "cluster/timeline.h"
 
 /* ---- the master ---- */
-
-/*
- * Returns the replication id and offset that a replica needs to lose at most limit_ms of writes,
- * like timeline_needed(). The replication id is 0 if they are unknown, or if limit_ms is 0.
- */
-struct position max_loss_needed(
-    const struct timeline *, uint64_t epoch, svip_ms alive, svip_ms limit_ms);
 
 /* Returns true if the Sentinels list every replica that is up with replica-priority 0. */
 bool max_loss_all_excluded(const struct survey *);

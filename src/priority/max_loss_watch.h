@@ -33,7 +33,7 @@ svip_ms max_loss_watch_limit(int instance);
 /* Returns true if the local Redis must have replica-priority 0 because of max-data-loss. */
 bool max_loss_watch_blocks(int instance);
 
-/* Returns true if max-data-loss was turned off during a block, and no master has answered since. */
+/* Returns true if a block has ended while the master was down, and none has answered since. */
 bool max_loss_watch_released(int instance);
 
 /* Continues a block that an earlier svipd process has begun. */

@@ -41,8 +41,6 @@ struct protect_facts {
 	bool replica;   /* it reports that it is a replica */
 	bool suspect;   /* see PROTECT_SUSPECT */
 	bool hold;      /* on-quorum-loss = hold: clients are served whatever the others do */
-	/* The time span of writes that a failover requested by a peer may lose. */
-	svip_ms lag_ms;
 	/* A bit for each Sentinel that refuses connections while its host's svipd is heard. */
 	uint32_t stopped;
 	const struct tracker *tracker;

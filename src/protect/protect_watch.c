@@ -7,7 +7,6 @@
 #include "failover/failover.h"
 #include "os/clock.h"
 #include "os/log.h"
-#include "priority/max_loss_watch.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
 #include "repoint.h"
@@ -43,7 +42,6 @@ consult(int instance, struct slot *slot, const struct master_view *m)
 		.replica = d->slot[instance].redis.role == ROLE_REPLICA,
 		.suspect = slot->restart.checking || slot->restart.stale,
 		.hold = d->set->on_quorum_loss == SET_LOSS_HOLD,
-		.lag_ms = max_ms(TIMELINE_LAG_MS, max_loss_watch_limit(instance)),
 		.stopped = stopped_sentinels(now),
 		.tracker = &d->slot[instance].tracker };
 	unsigned actions = slot->protect.until != 0 ? PROTECT_RESUME : 0;

@@ -47,14 +47,10 @@ TABLE(find_successor, start_unsampled, make_plan())
 	ROW(3, "its samples call for more",
 	    (handover.opt.demoted = true, known.master.needed = make_position(901)), !result);
 	ROW(3, "it was not demoted", USUAL, !result);
-	ROW(4, "the loss is tolerated", known.master.tolerated = make_position(900), result);
-	ROW(4, "the loss is too great", known.master.tolerated = make_position(901), !result);
-	ROW(4, "it is tolerated, but a stop forces the handover",
-	    (known.master.tolerated = make_position(900), force(HANDOVER_STOPPING)), !result);
-	ROW(5, "an operator forces it", force(HANDOVER_OPERATOR), result);
-	ROW(5, "max-data-loss has been turned off", known.master.released = true, result);
-	ROW(5, "a stop forces it", force(HANDOVER_STOPPING), !result);
-	ROW(5, "nobody has accepted a loss", USUAL, !result);
+	ROW(4, "an operator forces it", force(HANDOVER_OPERATOR), result);
+	ROW(4, "a block has ended", known.master.released = true, result);
+	ROW(4, "a stop forces it", force(HANDOVER_STOPPING), !result);
+	ROW(4, "nobody has accepted a loss", USUAL, !result);
 }
 
 static void
@@ -108,9 +104,7 @@ TABLE(plan_for_dead_master, start_dead, (make_plan(), made.plan.verdict))
 	ROW(2, "the links have expired", expire_links(), result == PLAN_NO_REPLICA);
 	ROW(2, "an operator accepts that", (expire_links(), force(HANDOVER_OPERATOR)),
 	    result == PLAN_STEER);
-	ROW(2, "max-data-loss tolerates a loss",
-	    (expire_links(), known.master.tolerated = make_position(800)), result == PLAN_STEER);
-	ROW(2, "max-data-loss has been turned off", (expire_links(), known.master.released = true),
+	ROW(2, "a block has ended", (expire_links(), known.master.released = true),
 	    result == PLAN_STEER);
 	ROW(3, "one replica has more", set_offsets(900, 950),
 	    result == PLAN_GO && made.plan.target == 1);

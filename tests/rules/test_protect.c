@@ -32,9 +32,7 @@ start(void)
 		core.peer[k] = (struct peer){ .heard = NOW, .echo_us = NOW * 1000 };
 	}
 	tracker = (struct tracker){ 0 };
-	facts = (struct protect_facts){
-		.connected = true, .lag_ms = TIMELINE_LAG_MS, .tracker = &tracker
-	};
+	facts = (struct protect_facts){ .connected = true, .tracker = &tracker };
 	state = (struct protect){
 		.named = true, .epoch = EPOCH, .in_touch = NOW, .down_after_ms = DOWN_AFTER_MS
 	};

@@ -72,13 +72,14 @@ empty_replicas(void)
 
 /* ---- within the bound ---- */
 
-SWEEP_BY(a_dead_master_is_replaced_in_seconds_within_the_bound, 2000, 5000, 1000)
+SWEEP_BY(a_replica_within_the_limit_is_left_to_sentinel, 3000, 5000, 1000)
 {
 	start(.conf = BOUND);
 	fall_behind(at);
 	crash_redis(A);
 	mend_replication();
-	expect(8000, "host.B takes the VIP");
+	expect(35000, "host.B takes the VIP");
+	never(FAILOVER);
 	run(15000);
 	BETWEEN(lost_writes(), 1, at / 10 + 5);
 	CHECK(is_restored(B) && is_restored(C));
@@ -165,7 +166,7 @@ STORY(a_blocked_replica_that_is_within_the_limit_again_replaces_a_dead_master)
 	run(15000);
 	CHECK(is_blocked(C));
 	power_off(A);
-	expect(20000, "host.C takes the VIP");
+	expect(35000, "host.C takes the VIP");
 }
 
 STORY(status_promises_no_failover_only_while_the_sentinels_show_priority_0)
@@ -537,10 +538,11 @@ STORY(a_forced_handover_that_may_not_reset_the_link_prints_steps_that_work)
 	CHECK(holder() == B);
 }
 
-STORY(a_limit_above_a_long_breakage_allows_the_failover)
+STORY(a_limit_permits_no_failover_that_sentinel_refuses)
 {
 	start_long_broken("max-data-loss = 5m");
-	expect(25000, "host.B takes the VIP");
+	run(60000);
+	never(PROMOTION);
 }
 
 STORY(a_master_that_returns_empty_after_a_long_time_is_replaced)

@@ -126,7 +126,7 @@ STORY(a_replica_within_max_data_loss_is_not_preferred_to_one_that_rejects_the_lo
 	lock_out(C, true);
 	run(5000);
 	power_off(A);
-	expect(12000, "host.B takes the VIP");
+	expect(35000, "host.B takes the VIP");
 	CHECK(lost_writes() == 0);
 }
 

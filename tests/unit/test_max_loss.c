@@ -58,7 +58,6 @@ each_verdict_is_true_and_few_replicas_get_none(void **state)
 		if (lag <= BOUND_MS || lag > BOUND_MS + 2 * TIMELINE_POLL_MS)
 			assert_int_equal(blocked, lag > BOUND_MS);
 	}
-	assert_int_equal(max_loss_needed(&timeline, EPOCH, END, 0).replid, 0);
 }
 
 static void
