@@ -15,6 +15,7 @@
 #include "diagnosis/causes.h"
 #include "diagnosis/check.h"
 #include "diagnosis/readiness_report.h"
+#include "diagnosis/why.h"
 #include "dispatch.h"
 #include "forward.h"
 #include "inquiry.h"
@@ -24,6 +25,7 @@
 #include "os/clock.h"
 #include "util/text.h"
 #include "wire/advice_json.h"
+#include "wire/arp_nd.h"
 
 enum { HANDOVER_MOST_S = 60 };
 
@@ -242,8 +244,19 @@ skip_name(const char *text, const char *name)
 	return strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : text;
 }
 
+static char *
+refuse_for_conflict(const char *name, const struct slot_conflict *conflict)
+{
+	return verdict(name, false, false, CODE_CONFLICT,
+	    text_of(
+	        "another machine, with the MAC address %s, answers for %s, as %s has seen, so some clients may reach that machine",
+	        arp_nd_format_mac(conflict->seen.mac), text_addr(&conflict->seen.addr),
+	        text_addr(&conflict->node)),
+	    WHY_END_CONFLICT);
+}
+
 /*
- * Returns a reply if `status` would contradict "ready", and otherwise NULL. With more than FEW
+ * Returns a reply if `status` on any node would contradict "ready", and otherwise NULL. With more than FEW
  * instances it does not wait for their first measurements, and uses one report for many of them.
  */
 static char *
@@ -262,6 +275,8 @@ contradiction(const char *name)
 
 		if (!r->core->inst[i].used || strcmp(r->slot[i].name, name) != 0)
 			continue;
+		if (r->now < r->slot[i].current_conflict.until)
+			return refuse_for_conflict(name, &r->slot[i].current_conflict);
 		c = problems_unreachable(r, i, &probing);
 		if (c != NULL)
 			return verdict(

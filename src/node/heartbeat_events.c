@@ -6,6 +6,7 @@
 #include "heartbeat_events.h"
 
 #include "client_probe.h"
+#include "conflict_share.h"
 #include "endpoints.h"
 #include "events.h"
 #include "failover/request_watch.h"
@@ -39,6 +40,7 @@ on_heard(int node, const struct heartbeat *hb)
 		heartbeat_send_mark_held();
 	permit_heard(hb);
 	client_probe_heard(node, hb);
+	conflict_share_read(node, hb);
 	endpoints_heard(node, hb);
 	loss_watch_heard(node, hb);
 	move_log_heard(node, hb);

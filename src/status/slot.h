@@ -28,6 +28,7 @@
 #include "track_status.h"
 #include "util/text.h"
 #include "vip/vip_network.h"
+#include "wire/record.h"
 
 /* Anomalies among the replicas that Sentinel lists (readiness/listing.c). */
 struct listing {
@@ -180,6 +181,13 @@ struct slot_snapshot {
 	bool auto_failover_paused; /* by an operator, for all instances */
 };
 
+/* The last address conflict that any node has seen. */
+struct slot_conflict {
+	svip_ms until; /* it counts as over at this time, unless it is seen again; 0: none */
+	struct svip_addr node;
+	struct record_conflict seen;
+};
+
 struct slot {
 	const struct set_instance *conf; /* in the active settings */
 	struct slot_errors *errors;
@@ -212,6 +220,7 @@ struct slot {
 	uint64_t conflicts;
 	/* The time of the last address conflict, if there was one. */
 	svip_ms conflict_at;
+	struct slot_conflict current_conflict;
 	/* How often the instance has entered each state. */
 	uint32_t entered[CORE_FAULT + 1];
 	/* How often the VIP was released, for each reason. */

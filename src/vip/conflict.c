@@ -23,9 +23,7 @@ enum {
 	 * count.
 	 */
 	FILTER_MAX = 512,
-	PROBE_MS = 1000,
 	SETTLE_MS = 10,
-	PROBES_MAX = 128, /* the most probes per PROBE_MS; the rest are sent in the next interval */
 	TELL_MS = 1000,
 	LOG_EVERY_MS = 10000,
 
@@ -182,7 +180,7 @@ probe(const struct watch *w, const struct svip_addr *a)
 static void
 on_send_probes(struct ev_loop *loop, ev_timer *timer, int revents)
 {
-	int left = PROBES_MAX;
+	int left = CONFLICT_PROBES_MAX;
 
 	for (int seen = 0; seen < SVIP_INSTANCES_MAX; seen++) {
 		struct watch *w = &cf.watch[cf.turn];
@@ -197,7 +195,7 @@ on_send_probes(struct ev_loop *loop, ev_timer *timer, int revents)
 		w->probe = 0;
 		cf.turn = (cf.turn + 1) % SVIP_INSTANCES_MAX;
 	}
-	if (left == PROBES_MAX) /* no instance is watched */
+	if (left == CONFLICT_PROBES_MAX) /* no instance is watched */
 		ev_timer_stop(loop, timer);
 }
 
@@ -212,7 +210,7 @@ conflict_init(
 	packet_socket_init(&cf.tap[0], loop, ETH_P_ARP, hear);
 	packet_socket_init(&cf.tap[1], loop, ETH_P_IPV6, hear);
 	ev_init(&cf.timer, on_send_probes);
-	cf.timer.repeat = PROBE_MS / 1000.0;
+	cf.timer.repeat = CONFLICT_PROBE_MS / 1000.0;
 	ev_init(&cf.settle, on_rebuild_filters);
 }
 

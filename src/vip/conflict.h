@@ -10,6 +10,12 @@
 
 #include <svip/types.h>
 
+enum {
+	CONFLICT_PROBE_MS = 1000,
+	/* The most probes in that time; the rest are sent in the next interval. */
+	CONFLICT_PROBES_MAX = 128,
+};
+
 struct ev_loop;
 struct rtnl_link;
 

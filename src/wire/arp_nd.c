@@ -17,6 +17,7 @@
 
 #include "ct_msg.h"
 #include "cursor.h"
+#include "util/text.h"
 
 enum {
 	IP_LEN = 4,
@@ -219,6 +220,15 @@ arp_nd_ask(const uint8_t mac[ARP_ND_MAC_LEN], const struct svip_addr *a,
 	    ND_NEIGHBOR_SOLICIT, mac, a, whom_mac != NULL ? whom : &group, whom, whom_mac, out);
 }
 
+size_t
+arp_nd_ask_at(const uint8_t mac[ARP_ND_MAC_LEN], const struct svip_addr *from,
+    const struct svip_addr *whom, const uint8_t whom_mac[ARP_ND_MAC_LEN],
+    const struct svip_addr *target, uint8_t out[ARP_ND_LEN_MAX])
+{
+	assert(from->family == 6 && whom->family == 6 && target->family == 6);
+	return nd(ND_NEIGHBOR_SOLICIT, mac, from, whom, target, whom_mac, out);
+}
+
 /* A probe is a request from the unspecified address. */
 size_t
 arp_nd_probe(
@@ -293,6 +303,13 @@ arp_nd_tickle(const struct ct_end *from, const struct ct_end *to, unsigned varia
 }
 
 /* ---- reading ---- */
+
+const char *
+arp_nd_format_mac(const uint8_t mac[ARP_ND_MAC_LEN])
+{
+	return text_of(
+	    "%02x:%02x:%02x:%02x:%02x:%02x", mac[0], mac[1], mac[2], mac[3], mac[4], mac[5]);
+}
 
 static bool
 read_arp(struct cursor *c, struct arp_nd_claim *claim)

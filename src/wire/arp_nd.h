@@ -55,6 +55,17 @@ arp_nd_about arp_nd_arp_reply, arp_nd_na, arp_nd_probe;
 size_t arp_nd_ask(const uint8_t mac[ARP_ND_MAC_LEN], const struct svip_addr *,
     const struct svip_addr *whom, const uint8_t *whom_mac, uint8_t out[ARP_ND_LEN_MAX]);
 
+/*
+ * Builds a neighbour solicitation for `target` that is sent to another IPv6 address, `whom`, at
+ * whom_mac. Only a host that has both addresses answers it. Returns the length.
+ */
+size_t arp_nd_ask_at(const uint8_t mac[ARP_ND_MAC_LEN], const struct svip_addr *from,
+    const struct svip_addr *whom, const uint8_t whom_mac[ARP_ND_MAC_LEN],
+    const struct svip_addr *target, uint8_t out[ARP_ND_LEN_MAX]);
+
+/* Returns a MAC address as text, such as 02:00:00:00:00:01 (text_of()). */
+const char *arp_nd_format_mac(const uint8_t mac[ARP_ND_MAC_LEN]);
+
 /* A received frame's statement that an address is at this MAC. */
 struct arp_nd_claim {
 	struct svip_addr addr;

@@ -80,6 +80,25 @@ STORY(the_holder_defends_the_vip_against_a_foreign_host_and_warns_once)
 	never("drops the VIP");
 }
 
+STORY(wait_ready_fails_on_every_host_while_a_foreign_host_answers_for_the_vip)
+{
+	start();
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl_wait_ready(h, 6000), "\"ready\":true");
+	for (int h = A; h <= C; h++) {
+		const char *answer;
+
+		world->host[A].contested = true;
+		run(1000);
+		answer = svipctl_wait_ready(h, 3000);
+		SAYS(answer, "\"ready\":false");
+		SAYS(answer, "02:00:00:00:00:99, answers for 10.0.0.50, as 10.0.0.11 has seen");
+	}
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl_wait_ready(h, 6000), "\"ready\":true");
+	hands_off();
+}
+
 STORY(a_reload_disturbs_nothing)
 {
 	start();

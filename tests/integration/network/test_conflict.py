@@ -7,6 +7,7 @@ import socketserver
 import struct
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import netns
 import pytest
@@ -39,6 +40,25 @@ def test_a_stranger_with_the_addresses_is_seen_counted_shown_and_answered(make_c
     count = c.instance("h1")["conflicts"]
     time.sleep(2.5)
     assert c.instance("h1")["conflicts"] == count, "no more of them once it has gone"
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("vip", [VIP, VIP6])
+def test_wait_ready_fails_on_every_host_from_the_first_start_until_the_stranger_has_gone(make_cluster, vip):
+    c = make_cluster(extra=["stranger"], instances=BOTH, start=False, probe=False)
+    c.start(svipd=False)
+    c.observer.excuse("stranger", vip, "a stranger")
+    c.add_vip("stranger", vip)
+    for name in c.nodes:
+        c.start_svipd(name)
+    with ThreadPoolExecutor() as pool:
+        for done in pool.map(lambda name: c.svipctl(name, "wait-ready", "15", timeout=40), c.nodes):
+            assert done.returncode == 1, done
+            assert f"{c.hosts['stranger'].mac}, answers for {vip}" in " ".join(done.stdout.split()), done
+    c.delete_vip("stranger", vip)
+    for name in c.nodes:
+        done = c.svipctl(name, "wait-ready", "90", timeout=110)
+        assert done.returncode == 0, done
 
 
 def claim_arp(mac, vip, vlan=None):
