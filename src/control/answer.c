@@ -21,6 +21,7 @@
 #include "inquiry.h"
 #include "ipc_client.h"
 #include "members_json.h"
+#include "new_addresses.h"
 #include "node_query.h"
 #include "os/clock.h"
 #include "util/text.h"

@@ -10,43 +10,129 @@
 #include <jansson.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
+#include "address_probe.h"
+#include "address_use.h"
 #include "client.h"
 #include "field.h"
 #include "util/charset.h"
 #include "wire/conf_header.h"
 
-/*
- * Copies the file into a memfd, so that svipd need not wait for a disk, and returns the memfd. An
- * oversized file is cut just above the limit. Sets *versioned if it has a serial header.
- */
-static int
-copy(const char *file, bool *versioned)
-{
-	static char text[CONF_HEADER_TEXT_MAX + 2]; /* with a NUL */
-	FILE *from = fopen(file, "re");
-	size_t n = from != NULL ? fread(text, 1, sizeof(text) - 1, from) : 0;
-	int to = from != NULL && ferror(from) == 0 ? memfd_create("svipd.conf", MFD_CLOEXEC) : -1;
-	struct conf_header v;
+/* A file's text. That of an oversized file is cut just above the limit. */
+struct draft {
+	char text[CONF_HEADER_TEXT_MAX + 2]; /* with a NUL */
+	size_t len;
+};
 
+static void
+read_draft(const char *file, struct draft *d)
+{
+	FILE *from = fopen(file, "re");
+
+	d->len = from != NULL ? fread(d->text, 1, sizeof(d->text) - 1, from) : 0;
+	if (from == NULL || ferror(from) != 0)
+		err(FAILED, "%s", file);
+	fclose(from);
 	/*
 	 * Convert CR-only line endings. svipd prepends a line that ends with LF, and would then
 	 * read the rest as a single line.
 	 */
-	if (strchr(text, '\n') == NULL)
-		n = charset_text(text, n);
-	/*
-	 * Rewind after writing, because svipd 0.1.0 reads from the descriptor's current position.
-	 */
-	if (to == -1 || write(to, text, n) != (ssize_t)n || lseek(to, 0, SEEK_SET) == -1)
-		err(FAILED, "%s", file);
-	conf_header_read(text, n, &v);
-	*versioned = v.serial > 0;
-	return to;
+	if (strchr(d->text, '\n') == NULL)
+		d->len = charset_text(d->text, d->len);
 }
+
+/* Returns a memfd with the text, so that svipd need not wait for a disk. */
+static int
+copy_to_memory(const struct draft *d)
+{
+	int fd = memfd_create("svipd.conf", MFD_CLOEXEC);
+
+	if (fd == -1 || write(fd, d->text, d->len) != (ssize_t)d->len)
+		err(FAILED, "memfd");
+	return fd;
+}
+
+/* ---- new addresses ---- */
+
+/*
+ * Asks svipd which addresses the text would add (control/new_addresses.h). Returns NULL if it does
+ * not say. It then warns, unless the apply will fail for the same reason.
+ */
+static json_t *
+ask_for_new_addresses(const char *socket, const struct draft *d)
+{
+	json_t *answer, *list = NULL;
+	int pair[2];
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) == -1)
+		err(FAILED, "socketpair");
+	answer = client_ask(socket, "config-addresses", pair[1], CLIENT_LIMIT_S);
+	close(pair[1]);
+	if (field_true(answer, "ok") &&
+	    send(pair[0], d->text, d->len, MSG_NOSIGNAL) == (ssize_t)d->len &&
+	    shutdown(pair[0], SHUT_WR) == 0)
+		list = json_loadfd(pair[0], 0, NULL);
+	if (list == NULL &&
+	    (field_true(answer, "ok") || field_is(answer, "error", "unknown-command")))
+		warnx(
+		    "svipd has not said which addresses are new; make sure that no other machine uses them");
+	close(pair[0]);
+	json_decref(answer);
+	return list;
+}
+
+/* Returns why one of the addresses in svipd's list must not become a VIP, or NULL. */
+static const char *
+check_new_addresses(const json_t *list)
+{
+	const json_t *addresses = json_object_get(list, "addresses"), *entry;
+	struct address_use *use = calloc(json_array_size(addresses) + 1, sizeof(*use));
+	struct svip_addr node[SVIP_NODES_MAX];
+	const char *refusal;
+	int n = 0, n_nodes = 0;
+	size_t i;
+
+	if (use == NULL)
+		err(FAILED, NULL);
+	json_array_foreach(addresses, i, entry) {
+		snprintf(use[n].interface, IFNAMSIZ, "%s", field_text(entry, "interface", ""));
+		n += svip_addr_parse(field_text(entry, "address", ""), &use[n].addr);
+	}
+	json_array_foreach(json_object_get(list, "nodes"), i, entry) {
+		if (n_nodes < SVIP_NODES_MAX)
+			n_nodes += svip_addr_parse(json_string_value(entry) ?: "", &node[n_nodes]);
+	}
+	refusal = n > 0 ? address_use_find_refusal(use, n, node, n_nodes) : NULL;
+	free(use);
+	return refusal;
+}
+
+/* Returns true, and says so, if the text would give svipd the address of another machine. */
+static bool
+refuse_used_address(const struct given *g, const struct draft *d)
+{
+	json_t *list = ask_for_new_addresses(g->socket, d), *reply;
+	const char *refusal = check_new_addresses(list);
+
+	json_decref(list);
+	if (refusal == NULL)
+		return false;
+	reply = json_pack("{s:b, s:s, s:s, s:i}", "ok", false, "error", "config-refused", "message",
+	    refusal, "schema", 1);
+	if (g->json)
+		client_print(reply);
+	else
+		warnx("nothing has been changed: %s", refusal);
+	json_decref(reply);
+	return true;
+}
+
+/* ---- the verdicts ---- */
 
 static enum out_colour
 colour_of(const char *verdict)
@@ -145,18 +231,25 @@ judge(const json_t *answer, bool json, int shift)
 	return fine ? DONE : FAILED;
 }
 
+/* ---- the commands ---- */
+
 static int
 apply(const struct given *g, const char *file)
 {
-	bool versioned;
-	int text = copy(file, &versioned);
-	const struct wait w = { .line = client_line("config-apply", g->n_absent, g->absent),
-		.progress = "config-apply progress",
-		.file = text,
-		.json = g->json };
-	json_t *answer = wait_for_end(g->socket, &w);
-	int status = judge(answer, g->json, versioned ? 0 : 1);
+	static struct draft draft;
+	struct wait w = { .progress = "config-apply progress", .json = g->json };
+	struct conf_header header;
+	json_t *answer;
+	int status;
 
+	read_draft(file, &draft);
+	if (!g->allow_used_address && refuse_used_address(g, &draft))
+		return FAILED;
+	w.line = client_line("config-apply", g->n_absent, g->absent);
+	w.file = copy_to_memory(&draft);
+	answer = wait_for_end(g->socket, &w);
+	conf_header_read(draft.text, draft.len, &header);
+	status = judge(answer, g->json, header.serial > 0 ? 0 : 1);
 	json_decref(answer);
 	return status;
 }
@@ -184,6 +277,7 @@ config_rollback(const struct given *g)
 			errx(FAILED,
 			    "%s: does not exist: nothing has been applied yet, or %s was edited in place; in that case, roll back from another host",
 			    old, file);
+		(void)address_probe_open(); /* while that is still permitted */
 		client_step_down();
 		status = apply(g, old);
 	}

@@ -19,6 +19,7 @@ struct given {
 	/* for `config generate` and `setup`; NULL: not given */
 	const char *sentinel, *user, *password_file, *ca_file, *cert_file, *key_file;
 	const char *server_name, *redis_user, *redis_password_file;
+	int allow_used_address;  /* for the commands that introduce a VIP */
 	const char *fence, *dir; /* for `setup`; NULL: not given */
 	int n_vips;
 	const char **vip;
@@ -98,10 +99,13 @@ command config_apply, config_rollback;
 
 /*
  * Asks the Sentinel for its masters, their replicas and the other Sentinels, and prints a file for
- * svipd. What can't be known (the virtual addresses) is left to be filled in: svipd refuses the
- * file until then.
+ * svipd. Without --vip, the virtual addresses are left to be filled in: svipd refuses the file
+ * until then.
  */
 command config_generate;
+
+/* Returns 0 if no other machine answers for an address, 1 if one does, and 3 if that is unknown. */
+command check_vip;
 
 /*
  * Writes a new key, as 64 hexadecimal digits, to a new file (mode 0600) or stdout. Never

@@ -180,8 +180,9 @@ print_addresses(const struct generate_target *to, const char *master, bool route
 
 	if (to->n_vips == 0) {
 		fprintf(to->out, "\taddress   = { \"CHANGE-ME\" } # the virtual address: %s\n",
-		    routed ? "one that the network routes to its holder"
-		           : "an unused one in the interface's subnet");
+		    routed
+		        ? "one that the network routes to its holder"
+		        : "an unused one in the interface's subnet; see svipctl check-vip --help");
 		return;
 	}
 	fprintf(to->out, "\taddress   = {");
@@ -229,8 +230,8 @@ generate_print_file(
 	else
 		fprintf(to->out,
 		    "# /etc/svipd/svipd.conf, generated from the Sentinel at %s.\n"
-		    "# Review it, fill in the addresses, check it with svipd -t, and copy it to every node. svipd.conf(5) describes every key.\n",
-		    text_host(&f->asked));
+		    "# Review it, %scheck it with svipd -t, and copy it to every node. svipd.conf(5) describes every key.\n",
+		    text_host(&f->asked), to->n_vips == 0 ? "fill in the addresses, " : "");
 	fprintf(to->out, "cluster   = \"%s\" # a unique name for this cluster\n",
 	    generate_field(f->masters.master[0], "name"));
 	print_lists(to, f);

@@ -100,13 +100,14 @@ struct setup_vips {
 	int n;
 	struct generate_vip vip[GIVEN_VIPS_MAX];
 	struct generate_masters left_out;
+	bool allows_used; /* --allow-used-address */
 };
 
 /* Parses the options --vip, and checks what needs no server. */
 void setup_vips_parse(struct setup_vips *, const struct given *);
 /* Finds the master of each address, and moves the masters without one to `left_out`. */
 void setup_vips_assign(struct setup_vips *, struct generate_masters *);
-/* Refuses the hosts' own addresses, and finds the interface for each of the others. */
+/* Refuses the addresses of the hosts and of other machines, and finds each VIP's interface. */
 void setup_vips_check(struct setup_vips *, const struct generate_found *);
 
 /* ---- setup_report.c ---- */

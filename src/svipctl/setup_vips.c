@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Reads the options --vip of `setup`, and gives each address to its master. Must refuse a host's
- * own address, which svipd would remove, but not a VIP that keepalived still manages.
+ * Reads the options --vip of `setup` and `config generate`, and gives each address to its master.
+ * Must refuse any machine's own address, but not a VIP that keepalived still manages.
  */
 #include "setup_in.h"
 
+#include <err.h>
 #include <ifaddrs.h>
 #include <string.h>
 
+#include "address_use.h"
 #include "util/host_address.h"
 #include "util/text.h"
 
@@ -39,6 +41,7 @@ void
 setup_vips_parse(struct setup_vips *all, const struct given *g)
 {
 	all->n = g->n_vips;
+	all->allows_used = g->allow_used_address;
 	for (int i = 0; i < all->n; i++) {
 		parse_vip(&all->vip[i], g->vip[i]);
 		for (int k = 0; k < i; k++) {
@@ -205,6 +208,25 @@ check_subnets(struct generate_vip *v, const struct generate_found *f, const stru
 		        interface));
 }
 
+static void
+refuse_used_addresses(const struct setup_vips *all, const struct generate_found *f)
+{
+	static struct address_use use[GIVEN_VIPS_MAX];
+	const char *refusal;
+
+	for (int i = 0; i < all->n; i++) {
+		const struct generate_vip *v = &all->vip[i];
+		const char *interface = generate_choose_interface(f, all->vip, all->n, v->master);
+
+		use[i].addr = v->addr;
+		text_fit(use[i].interface, sizeof(use[i].interface),
+		    v->interface[0] != '\0' ? v->interface : interface ?: "");
+	}
+	refusal = address_use_find_refusal(use, all->n, f->node, f->n_nodes);
+	if (refusal != NULL)
+		errx(FAILED, "%s", refusal);
+}
+
 void
 setup_vips_check(struct setup_vips *all, const struct generate_found *f)
 {
@@ -223,4 +245,6 @@ setup_vips_check(struct setup_vips *all, const struct generate_found *f)
 	}
 	if (list != NULL)
 		freeifaddrs(list);
+	if (!all->allows_used)
+		refuse_used_addresses(all, f);
 }

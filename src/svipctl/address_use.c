@@ -1,0 +1,389 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Chooses the questions that show who uses an address, and judges the answers. Must not call an
+ * address unused unless a question has reached its subnet.
+ */
+#include "address_use.h"
+
+#include <err.h>
+#include <errno.h>
+#include <ifaddrs.h>
+#include <net/if_arp.h>
+#include <netpacket/packet.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "address_probe.h"
+#include "address_resolve.h"
+#include "commands.h"
+#include "util/text.h"
+
+enum {
+	PROBE_WAIT_MS = 600,
+	/* Linux delays an answer by proxy for up to 0.8 s: proxy_delay in arp(7). */
+	REQUEST_WAIT_MS = 1200,
+};
+
+/* The questions of one round. The array grows. */
+struct round {
+	struct address_probe *probe;
+	int n;
+};
+
+struct inquiry {
+	struct ifaddrs *own; /* this host's interfaces and addresses */
+	const struct svip_addr *node;
+	int n_nodes;
+	struct round probes;   /* for the addresses and the nodes */
+	struct round requests; /* for the addresses that the probes have left open */
+};
+
+/* ---- this host ---- */
+
+/* An IPv4 address may have a label, such as eth0:1, in place of its interface's name. */
+static bool
+is_on_interface(const struct ifaddrs *a, const char *interface)
+{
+	size_t len = strcspn(a->ifa_name, ":");
+
+	return strlen(interface) == len && strncmp(a->ifa_name, interface, len) == 0;
+}
+
+/* Returns this host's entry with exactly that address, or NULL. */
+static const struct ifaddrs *
+find_own_address(const struct inquiry *q, const struct svip_addr *addr)
+{
+	for (const struct ifaddrs *a = q->own; a != NULL; a = a->ifa_next) {
+		struct svip_addr own;
+
+		if (a->ifa_addr != NULL && svip_addr_from(a->ifa_addr, &own) &&
+		    svip_addr_same(&own, addr))
+			return a;
+	}
+	return NULL;
+}
+
+/* Returns an entry whose subnet contains the address, or NULL. An empty name means any. */
+static const struct ifaddrs *
+find_subnet(const struct inquiry *q, const struct svip_addr *addr, const char *interface)
+{
+	for (const struct ifaddrs *a = q->own; a != NULL; a = a->ifa_next) {
+		struct svip_addr own, mask;
+
+		if (a->ifa_addr == NULL || a->ifa_netmask == NULL ||
+		    (interface[0] != '\0' && !is_on_interface(a, interface)))
+			continue;
+		if (svip_addr_from(a->ifa_addr, &own) && svip_addr_from(a->ifa_netmask, &mask) &&
+		    svip_addr_beside(addr, &own, &mask))
+			return a;
+	}
+	return NULL;
+}
+
+/* Returns the entry of the interface itself, or NULL. */
+static const struct ifaddrs *
+find_interface(const struct inquiry *q, const char *interface)
+{
+	for (const struct ifaddrs *a = q->own; a != NULL; a = a->ifa_next) {
+		if (a->ifa_addr != NULL && a->ifa_addr->sa_family == AF_PACKET &&
+		    is_on_interface(a, interface))
+			return a;
+	}
+	return NULL;
+}
+
+static const struct sockaddr_ll *
+get_link(const struct ifaddrs *interface)
+{
+	return (const void *)interface->ifa_addr;
+}
+
+static bool
+is_own_mac(const struct inquiry *q, const uint8_t *mac)
+{
+	for (const struct ifaddrs *a = q->own; a != NULL; a = a->ifa_next) {
+		if (a->ifa_addr != NULL && a->ifa_addr->sa_family == AF_PACKET &&
+		    memcmp(get_link(a)->sll_addr, mac, ARP_ND_MAC_LEN) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool
+is_node(const struct inquiry *q)
+{
+	for (int i = 0; i < q->n_nodes; i++) {
+		if (find_own_address(q, &q->node[i]) != NULL)
+			return true;
+	}
+	return false;
+}
+
+/* Returns why nobody can be asked on the address's interface, or NULL. */
+static const char *
+find_obstacle(const struct inquiry *q, const struct address_use *u)
+{
+	const struct ifaddrs *a = find_interface(q, u->interface);
+
+	if (u->interface[0] == '\0')
+		return "the address is in none of this host's subnets";
+	if (a == NULL)
+		return "this host has no such interface";
+	if (get_link(a)->sll_hatype != ARPHRD_ETHER || (a->ifa_flags & IFF_NOARP) != 0)
+		return "that interface uses neither ARP nor neighbour discovery";
+	return (a->ifa_flags & IFF_RUNNING) == 0 ? "that interface is down" : NULL;
+}
+
+/* ---- the questions ---- */
+
+static const struct address_probe *
+find_question(const struct round *r, int ifindex, const struct svip_addr *target)
+{
+	for (int i = 0; i < r->n; i++) {
+		if (r->probe[i].ifindex == ifindex && svip_addr_same(&r->probe[i].target, target))
+			return &r->probe[i];
+	}
+	return NULL;
+}
+
+static struct address_probe *
+add_question(struct round *r, int ifindex, const struct svip_addr *target)
+{
+	r->probe = reallocarray(r->probe, (size_t)r->n + 1, sizeof(*r->probe));
+	if (r->probe == NULL)
+		err(FAILED, NULL);
+	r->probe[r->n] = (struct address_probe){ .ifindex = ifindex, .target = *target };
+	return &r->probe[r->n++];
+}
+
+/*
+ * A probe has no sender address, so it works on any link. Linux answers it only for an address of
+ * its own, and for IPv4 on every interface (arp_process()). So a probe for a node's address shows
+ * the MAC address that this node has on the VIP's link.
+ */
+static void
+add_probe(struct inquiry *q, const char *interface, const struct svip_addr *target)
+{
+	const struct sockaddr_ll *link = get_link(find_interface(q, interface));
+	struct address_probe *p;
+
+	if (find_question(&q->probes, link->sll_ifindex, target) != NULL)
+		return;
+	p = add_question(&q->probes, link->sll_ifindex, target);
+	p->len = arp_nd_probe(link->sll_addr, target, p->frame);
+	if (!address_probe_open() && target->family == 6 &&
+	    find_subnet(q, target, interface) == NULL)
+		p->error = ENETUNREACH;
+}
+
+/* Asks as a client would, because a proxy for another machine may ignore probes. */
+static void
+add_request(struct inquiry *q, const struct address_use *u, const struct sockaddr_ll *link)
+{
+	const struct ifaddrs *subnet = find_subnet(q, &u->addr, u->interface);
+	struct address_probe *p;
+	struct svip_addr from;
+
+	if (subnet == NULL || !svip_addr_from(subnet->ifa_addr, &from) ||
+	    svip_addr_same(&from, &u->addr))
+		return;
+	p = add_question(&q->requests, link->sll_ifindex, &u->addr);
+	p->len = arp_nd_ask(link->sll_addr, &from, &u->addr, NULL, p->frame);
+}
+
+/*
+ * A node answers a probe for its IPv6 address only on the interface that has it. On another link,
+ * send the question for the VIP to that address, through this MAC: only the node can answer that.
+ * The sender is link-local, so that no router forwards it.
+ */
+static void
+add_node_requests(struct inquiry *q, const struct address_use *u, const struct sockaddr_ll *link,
+    const uint8_t *mac)
+{
+	static const struct svip_addr link_local = { 6, 128, { 0xfe, 0x80 } };
+	const struct ifaddrs *subnet = find_subnet(q, &link_local, u->interface);
+	struct svip_addr from;
+
+	if (u->addr.family != 6 || subnet == NULL || !svip_addr_from(subnet->ifa_addr, &from))
+		return;
+	for (const struct svip_addr *node = q->node; node < q->node + q->n_nodes; node++) {
+		struct address_probe *p;
+
+		if (node->family != 6 || find_subnet(q, node, u->interface) != NULL)
+			continue;
+		p = add_question(&q->requests, link->sll_ifindex, &u->addr);
+		p->len = arp_nd_ask_at(link->sll_addr, &from, node, mac, &u->addr, p->frame);
+		p->wants_unicast = true;
+	}
+}
+
+/* ---- the answers ---- */
+
+/* These are 00:00:5e:00:01:VRID for IPv4, and 00:00:5e:00:02:VRID for IPv6 (RFC 5798). */
+static bool
+is_vrrp_mac(const uint8_t *mac)
+{
+	static const uint8_t iana[] = { 0x00, 0x00, 0x5e, 0x00 };
+
+	return memcmp(mac, iana, sizeof(iana)) == 0 && (mac[4] == 1 || mac[4] == 2);
+}
+
+static bool
+is_nodes_mac(const struct inquiry *q, int ifindex, const uint8_t *mac)
+{
+	for (int i = 0; i < q->n_nodes; i++) {
+		const struct address_probe *p = find_question(&q->probes, ifindex, &q->node[i]);
+
+		if (p != NULL && address_probe_has_answer(p, mac))
+			return true;
+	}
+	for (int i = 0; i < q->requests.n; i++) {
+		const struct address_probe *p = &q->requests.probe[i];
+
+		if (p->wants_unicast && p->ifindex == ifindex && address_probe_has_answer(p, mac))
+			return true;
+	}
+	return is_own_mac(q, mac) && is_node(q);
+}
+
+/* Returns the first MAC address that has answered and is foreign, or NULL. */
+static const uint8_t *
+find_foreign_mac(const struct inquiry *q, const struct address_probe *p)
+{
+	for (int i = 0; p != NULL && i < p->n_answers; i++) {
+		if (!is_vrrp_mac(p->answer[i]) && !is_nodes_mac(q, p->ifindex, p->answer[i]))
+			return p->answer[i];
+	}
+	return NULL;
+}
+
+static void
+follow_up(struct inquiry *q, const struct address_use *u)
+{
+	const struct sockaddr_ll *link = get_link(find_interface(q, u->interface));
+	const struct address_probe *p = find_question(&q->probes, link->sll_ifindex, &u->addr);
+	const uint8_t *mac = find_foreign_mac(q, p);
+
+	if (p->n_answers == 0)
+		add_request(q, u, link);
+	else if (mac != NULL)
+		add_node_requests(q, u, link, mac);
+}
+
+static void
+judge(const struct inquiry *q, struct address_use *u)
+{
+	const struct sockaddr_ll *link = get_link(find_interface(q, u->interface));
+	const struct address_probe *p = find_question(&q->probes, link->sll_ifindex, &u->addr);
+	const struct address_probe *request =
+	    find_question(&q->requests, link->sll_ifindex, &u->addr);
+	const uint8_t *mac = find_foreign_mac(q, p) ?: find_foreign_mac(q, request);
+	const bool is_here = find_own_address(q, &u->addr) != NULL;
+
+	/* A host does not answer its own questions. */
+	if (mac == NULL && is_here && !is_node(q))
+		mac = link->sll_addr;
+	if (mac != NULL) {
+		u->verdict = ADDRESS_FOREIGN;
+		memcpy(u->mac, mac, sizeof(u->mac));
+	} else if (is_here || p->n_answers > 0) {
+		u->verdict = ADDRESS_USABLE;
+	} else if (find_subnet(q, &u->addr, u->interface) == NULL) {
+		u->obstacle =
+		    "nobody answers there, but that interface is not in the address's subnet";
+	} else if (p->error != 0) {
+		u->obstacle = address_probe_open() ? "that interface does not send the probes"
+		                                   : "that needs root, or CAP_NET_RAW";
+	} else {
+		u->verdict = ADDRESS_USABLE;
+	}
+}
+
+/* ---- the check ---- */
+
+/* Finds the interface, and prepares the first round. The verdict is unknown until judge(). */
+static void
+begin(struct inquiry *q, struct address_use *u)
+{
+	const struct ifaddrs *subnet = find_subnet(q, &u->addr, "");
+
+	if (u->interface[0] == '\0' && subnet != NULL)
+		snprintf(u->interface, sizeof(u->interface), "%.*s",
+		    (int)strcspn(subnet->ifa_name, ":"), subnet->ifa_name);
+	u->verdict = ADDRESS_UNKNOWN;
+	u->obstacle = q->own != NULL ? find_obstacle(q, u) : "the interfaces cannot be listed";
+	if (u->obstacle != NULL)
+		return;
+	add_probe(q, u->interface, &u->addr);
+	for (int i = 0; i < q->n_nodes; i++) {
+		if (find_own_address(q, &q->node[i]) == NULL)
+			add_probe(q, u->interface, &q->node[i]);
+	}
+}
+
+void
+address_use_check(struct address_use *all, int n, const struct svip_addr *node, int n_nodes)
+{
+	struct inquiry q = { .node = node, .n_nodes = n_nodes };
+
+	if (getifaddrs(&q.own) == -1)
+		q.own = NULL;
+	for (int i = 0; i < n; i++)
+		begin(&q, &all[i]);
+	if (address_probe_open()) {
+		address_probe_run(q.probes.probe, q.probes.n, PROBE_WAIT_MS);
+		for (int i = 0; i < n; i++) {
+			if (all[i].obstacle == NULL)
+				follow_up(&q, &all[i]);
+		}
+		address_probe_run(q.requests.probe, q.requests.n, REQUEST_WAIT_MS);
+	} else {
+		address_resolve_run(q.probes.probe, q.probes.n);
+	}
+	for (int i = 0; i < n; i++) {
+		if (all[i].obstacle == NULL)
+			judge(&q, &all[i]);
+	}
+	free(q.probes.probe);
+	free(q.requests.probe);
+	if (q.own != NULL)
+		freeifaddrs(q.own);
+}
+
+const char *
+address_use_describe(const struct address_use *u)
+{
+	const char *addr = text_addr(&u->addr);
+	const char *where = u->interface[0] != '\0' ? text_of(" on %s", u->interface) : "";
+
+	switch (u->verdict) {
+	case ADDRESS_USABLE:
+		break;
+	case ADDRESS_UNKNOWN:
+		return text_of(
+		    "cannot tell whether another machine uses %s%s: %s; make sure that none does",
+		    addr, where, u->obstacle);
+	case ADDRESS_FOREIGN:
+		return text_of(
+		    "%s is in use%s by the machine with the MAC address %s, and svipd would take its clients; choose an unused address",
+		    addr, where, arp_nd_format_mac(u->mac));
+	}
+	return text_of("no other machine answers for %s%s", addr, where);
+}
+
+const char *
+address_use_find_refusal(struct address_use *all, int n, const struct svip_addr *node, int n_nodes)
+{
+	address_use_check(all, n, node, n_nodes);
+	for (int i = 0; i < n; i++) {
+		if (all[i].verdict == ADDRESS_FOREIGN)
+			return text_of(
+			    "%s. If that is one of the nodes, or the network answers for every address, add --allow-used-address",
+			    address_use_describe(&all[i]));
+	}
+	for (int i = 0; i < n; i++) {
+		if (all[i].verdict == ADDRESS_UNKNOWN)
+			warnx("%s", address_use_describe(&all[i]));
+	}
+	return NULL;
+}
