@@ -6,6 +6,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import socket
 import subprocess
 import time
@@ -13,9 +14,9 @@ from pathlib import Path
 
 import netns
 import pytest
-from cluster import REPO
+from cluster import REPO, program
 from netns import eventually, now
-from web import PORT, Web, served
+from web import PORT, Web, ask, served
 
 
 def promtool(*args, text=None):
@@ -223,3 +224,32 @@ def test_metrics_begin_and_end_with_a_reload(make_cluster):
     c.write_config("h1", c.config())
     assert c.svipctl("h1", "reload").returncode == 0
     eventually(lambda: not _answers(Web(c, "h1")), "it doesn't any more")
+
+
+@pytest.mark.ci
+def test_a_hung_svipd_serves_no_old_metrics(make_cluster):
+    c = served(make_cluster, probe=False)
+    eventually(lambda: ask(c, "h1", "/metrics")[0] == 200, "the page is served")
+    assert samples(ask(c, "h1", "/metrics")[1])["vip_held", ("mymaster",)] == 1
+    c.signal("h1", signal.SIGSTOP)
+    try:
+        eventually(lambda: ask(c, "h1", "/metrics") == (503, "svipd's main process does not answer\n"),
+                   lambda: ask(c, "h1", "/metrics")[0])
+    finally:
+        c.signal("h1", signal.SIGCONT)
+    eventually(lambda: ask(c, "h1", "/metrics")[0] == 200, "the page is served again")
+
+
+@pytest.mark.ci
+@pytest.mark.auto_failover_off
+def test_the_line_for_the_node_exporter_leaves_no_metrics_of_a_stopped_svipd(make_cluster):
+    c = make_cluster(probe=False)
+    line = re.search("^svipctl metrics >.*", (REPO / "doc/SCRIPTING.md").read_text(), re.M)[0]
+
+    def export():
+        svipctl = f'svipctl() {{ "{program("svipctl")}" -s "{c.hosts["h1"].socket}" "$@"; }}'
+        subprocess.run(["sh", "-c", f"{svipctl}; {line}"], env={"DIR": str(c.dir), "PATH": os.environ["PATH"]}, timeout=60)
+        return samples((c.dir / "svipd.prom").read_text())
+    assert export()["vip_held", ("mymaster",)] == 1
+    assert c.stop_svipd("h1") == 0
+    assert export() == {}
