@@ -3,6 +3,7 @@
 
 import hashlib
 import re
+import secrets
 import shutil
 
 import netns
@@ -101,6 +102,27 @@ def test_an_upgrade_does_not_need_sentinels_that_could_win_an_election(make_clus
     assert_nothing_lost(c, writer, "h1")
 
 
+def test_a_used_address_a_failed_run_and_a_removal_without_auto_failover(make_cluster, record):
+    c, hosts = debians(make_cluster)
+    ansible = c.add(Ansible(c, hosts, built("deb/svipd_*.deb")))
+    c.observer.excuse("client", VIP, "a stranger")
+    c.add_vip("client")
+    output = ansible.play("install.yml", fails=True)
+    assert c.hosts["client"].mac in output and "svipd_allow_used_address" in output
+    assert c.holders() == {"client"} and not [host for host in hosts.values() if host.path("/etc/svipd/key").exists()]
+    ansible.play("install.yml", "--check", "-e", "svipd_allow_used_address=true")
+    c.delete_vip("client")
+    manual = "-e", '{"svipd_settings": {"auto-failover": false}}'
+    ansible.play("install.yml", *manual)
+
+    new_key = "-e", f"svipd_key={secrets.token_hex(32)}"
+    assert "log-levle" in ansible.play("install.yml", *new_key, "-e", '{"svipd_settings": {"log-levle": "info"}}', fails=True)
+    ansible.play("install.yml", *new_key, *manual)
+    hosts["h2"].sh("systemctl restart svipd")
+    c.wait_peers(patience=60)
+    removed(c, hosts, ansible, record)
+
+
 def keep_starting(host, unit):
     """Restarts a unit, which systemd then calls "activating" although its program works."""
     write(host.path(f"/etc/systemd/system/{unit}.service.d/slow.conf"),
@@ -119,21 +141,48 @@ def test_the_removal_keeps_the_vip_of_an_svipd_that_is_still_starting(make_clust
     removed(c, hosts, ansible, record)
 
 
-def test_rpm_package_and_a_forgotten_password(make_cluster, record):
+def build_empty_rpm(c, name, provides=()):
+    write(c.dir / f"rpm/{name}.spec", f"Name: {name}\nVersion: 1\nRelease: 1\nSummary: {name}\nLicense: none\nBuildArch: noarch\n"
+          + "".join(f"Provides: {each}\n" for each in provides) + "%description\n%files\n")
+    netns.run(None, "rpmbuild", "--define", f"_topdir {c.dir}/rpm", "-bb", c.dir / f"rpm/{name}.spec")
+    return next(c.dir.glob(f"rpm/RPMS/*/{name}-*.rpm"))
+
+
+def offer_unsigned_library(host, package, provides):
+    """Puts the package into a repository that demands signatures."""
+    def checksum(path):
+        return f'<checksum type="sha256">{hashlib.sha256(path.read_bytes()).hexdigest()}</checksum>'
+    primary = host.path("/srv/repodata/primary.xml")
+    write(primary, '<metadata xmlns="http://linux.duke.edu/metadata/common" xmlns:rpm="http://linux.duke.edu/metadata/rpm" packages="1">'
+          f'<package type="rpm"><name>library</name><arch>noarch</arch><version epoch="0" ver="1" rel="1"/>{checksum(package)}'
+          f'<size package="{package.stat().st_size}"/><location href="library.rpm"/>'
+          f'<format><rpm:provides><rpm:entry name="{provides}"/></rpm:provides></format></package></metadata>')
+    write(host.path("/srv/repodata/repomd.xml"), '<repomd xmlns="http://linux.duke.edu/metadata/repo"><data type="primary">'
+          f'{checksum(primary)}<location href="repodata/primary.xml"/></data></repomd>')
+    shutil.copy(package, host.path("/srv/library.rpm"))
+    write(host.path("/etc/yum.repos.d/local.repo"), "[local]\nname=local\nbaseurl=file:///srv\ngpgcheck=1\n")
+
+
+def test_rpm_package_an_unsigned_library_and_a_forgotten_password(make_cluster, record):
     """With Debian's dnf. A package without files tells it that the libraries are there."""
     package = built("rpm/RPMS/*/svipd-[0-9]*.rpm")
     c, hosts = debians(make_cluster)
     needed = {line.split()[0] for line in netns.run(None, "rpm", "-qpR", package).splitlines() if not line.startswith("rpmlib")}
-    write(c.dir / "rpm/base.spec", "Name: base\nVersion: 1\nRelease: 1\nSummary: base\nLicense: none\n"
-          + "".join(f"Provides: {name}\n" for name in needed | {"system-release(releasever) = 9"}) + "%description\n%files\n")
-    netns.run(None, "rpmbuild", "--define", f"_topdir {c.dir}/rpm", "-bb", c.dir / "rpm/base.spec")
+    missing = min(name for name in needed if name.startswith("libev."))
+    base = build_empty_rpm(c, "base", needed - {missing} | {"system-release(releasever) = 9"})
+    library = build_empty_rpm(c, "library", [missing])
     for host in hosts.values():
-        shutil.copy(next(c.dir.glob("rpm/RPMS/*/base-*.rpm")), host.path("/root/base.rpm"))
+        offer_unsigned_library(host, library, missing)
+        shutil.copy(base, host.path("/root/base.rpm"))
         host.sh("rpm -i base.rpm")
     ansible = c.add(Ansible(c, hosts, package))
     # A newer ansible-core chooses its module for dnf by this fact, which is "apt" on these hosts.
     with open(ansible.dir / "secrets.yml", "a") as variables:
         variables.write("\nansible_facts: { pkg_mgr: dnf }\n")
+    assert "Problem repository: [local]" in ansible.play("install.yml", fails=True)
+    for host in hosts.values():
+        host.sh("rpm -i /srv/library.rpm")
+    assert "GPG" in ansible.play("install.yml", "-e", "svipd_rpm_signed=true", fails=True)
     output = ansible.play("install.yml", "-e", '{"svipd_redis_password": "", "svipd_ready_timeout": 10}', fails=True)
     assert re.search(r"^fatal: .*(password|NOAUTH)", output, re.M)
     assert ansible.play("install.yml") > 0

@@ -22,6 +22,9 @@ svipd_sentinel_user: ""
 # auto-failover is on unless it is set here. { observe: true } begins a dry run, which cutover.yml ends.
 svipd_settings: {}
 
+# Whether to accept a new VIP although another machine answers for it, as in a network that answers for every address.
+svipd_allow_used_address: false
+
 # How long "svipctl wait-ready" may take, in seconds. Allow more than a full resync of your data needs.
 svipd_ready_timeout: 300
 # Turn this off for a cluster that cannot be ready, such as two hosts with two Sentinels.
@@ -30,7 +33,7 @@ svipd_wait_ready: true
 # Whether to run "apt-get update" before a package is installed, so that apt finds the libraries that svipd needs.
 svipd_update_cache: true
 
-# A package from ./bootstrap rpm is not signed. While this is false, dnf installs svipd_package without checking a signature.
+# A package from ./bootstrap rpm is not signed. While this is false, dnf checks the signatures of its dependencies only.
 svipd_rpm_signed: false
 
 # Whether the holder keeps the VIP as a static address when svipd is removed.

@@ -35,12 +35,13 @@
   register: svipd_deb
   when: svipd_package.endswith('.deb') and not (ansible_check_mode and svipd_copy is changed)
 
-- name: Install the RPM package
-  ansible.builtin.dnf:
-    name: /var/cache/svipd.rpm
-    allow_downgrade: true
-    disable_gpg_check: "{{ not svipd_rpm_signed | bool }}"
+# The dnf module can turn off only all signature checks, also those of the dependencies. This option covers just the file.
+- name: Install the RPM package # noqa: command-instead-of-module
+  ansible.builtin.command: dnf install -y --setopt=localpkg_gpgcheck={{ svipd_rpm_signed | bool }} /var/cache/svipd.rpm
+  environment:
+    LC_ALL: C
   register: svipd_rpm
+  changed_when: "'Nothing to do' not in svipd_rpm.stdout + svipd_rpm.stderr"
   when: svipd_package.endswith('.rpm') and not (ansible_check_mode and svipd_copy is changed)
 
 - name: Check the upgrade before the next host gets it

@@ -14,9 +14,16 @@
   vars:
     svipd_held: "{{ (svipd_status.stdout | from_json).instances | selectattr('holding') | map(attribute='name') | list }}"
   block:
+    - name: Find out whether auto-failover is on
+      ansible.builtin.command: svipctl -j status
+      register: svipd_mode
+      check_mode: false
+      changed_when: false
+
     - name: Pause automatic failovers
       ansible.builtin.command: svipctl auto-failover pause
       changed_when: true
+      when: (svipd_mode.stdout | from_json).auto_failover != 'off'
 
     - name: Find out which addresses this host has
       ansible.builtin.command: svipctl -j status

@@ -24,3 +24,14 @@ svipd_only_holder: "{{ svipd_mastered | length > 0 and svipd_mastered | length =
 # The addresses as the inventory spells them, without prefix lengths.
 svipd_addresses: >-
   {{ svipd_vips | default({}) | dict2items | map(attribute='value.address') | flatten | map('regex_replace', '/.*', '') | map('lower') | list }}
+
+# The addresses of the inventory that no running svipd has, each with its interface, and the results of their checks.
+svipd_new_addresses: >-
+  {% set found = [] -%}
+  {% for vip in svipd_vips.values() if vip.interface is defined and vip.address is defined -%}
+  {% for address in [vip.address] | flatten if address | regex_replace('/.*', '') | lower not in svipd_all_addresses -%}
+  {% set _ = found.append({'interface': vip.interface, 'address': address}) -%}
+  {% endfor -%}
+  {% endfor -%}
+  {{ found }}
+svipd_checked_addresses: "{{ svipd_address_checks.results | default([]) | selectattr('rc', 'defined') | list }}"
