@@ -23,6 +23,7 @@ static const char *const whys[MOVE_WHYS] = {
 	[MOVE_UNKNOWN] = "unknown",
 	[MOVE_SWITCHOVER] = "switchover",
 	[MOVE_NO_QUORUM] = "no-quorum",
+	[MOVE_RECONFIGURED] = "reconfigured",
 	[MOVE_MASTER_DOWN] = "master-down",
 	[MOVE_SENTINELS_RESET] = "sentinels-reset",
 	[MOVE_ADDRESS_LOST] = "address-lost",

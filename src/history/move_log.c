@@ -420,6 +420,14 @@ move_log_note_stall(svip_ms stalled_ms)
 }
 
 void
+move_log_note_reconfiguration(int instance)
+{
+	move_log_look(instance);
+	if (context_holds(instance))
+		master_of(instance)->moves.why = MOVE_RECONFIGURED;
+}
+
+void
 move_log_restarted(int instance)
 {
 	move_log_look(instance);

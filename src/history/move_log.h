@@ -45,6 +45,9 @@ void move_log_tick(void);
 /* Notes that this process has not run for so long. Call it before the core releases the VIPs. */
 void move_log_note_stall(svip_ms stalled_ms);
 
+/* Notes that a change of the VIP's addresses or interface ends this node's hold, if it has one. */
+void move_log_note_reconfiguration(int instance);
+
 /*
  * Notes a restart of the local master, for the next acquisition of the VIP if this node makes it.
  */

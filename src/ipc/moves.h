@@ -22,6 +22,8 @@ enum move_why {
 	MOVE_UNKNOWN,
 	MOVE_SWITCHOVER,
 	MOVE_NO_QUORUM,
+	/* The holder forgets the Sentinels' answers then, which looks like MOVE_NO_QUORUM. */
+	MOVE_RECONFIGURED,
 	MOVE_MASTER_DOWN,
 	MOVE_SENTINELS_RESET,
 	MOVE_ADDRESS_LOST,

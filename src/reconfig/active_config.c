@@ -21,6 +21,7 @@
 #include "failover/remote_master.h"
 #include "fence/fence.h"
 #include "fencing.h"
+#include "history/move_log.h"
 #include "net/heartbeat_io.h"
 #include "node/addresses.h"
 #include "node/auto_failover.h"
@@ -227,8 +228,10 @@ active_config_put(struct settings *new)
 	int rc;
 
 	CORE_EACH(i, &d->core) {
-		if (active_config_ends(i, new))
-			events_post(.kind = EV_FORGET, .instance = i);
+		if (!active_config_ends(i, new))
+			continue;
+		move_log_note_reconfiguration(i);
+		events_post(.kind = EV_FORGET, .instance = i);
 	}
 	/* Remove the addresses now, not at the end of the loop iteration as usual. */
 	vip_confirm();

@@ -9,7 +9,7 @@ import time
 import pytest
 
 from automatic import DEFAULTS, ON, call, make_automatic
-from cluster import RELEASES, program
+from cluster import RELEASES, Instance, program
 from netns import eventually, now
 from restarts import replace, restart
 
@@ -262,3 +262,17 @@ def test_a_file_that_cannot_be_read_is_kept(cluster):
         eventually(lambda: (kept := path.with_name(path.name + "~")).exists() and kept.read_text() == text, "it is moved aside")
         last(c, "h2", None, "h1", "svipd-started")  # from its peers
         stored(c, "h2")
+
+
+@pytest.mark.ci
+def test_a_change_of_the_vip_is_not_blamed_on_the_sentinels(make_cluster):
+    c = make_cluster()
+    before = len(agreed(c, c.nodes))
+    for n, vips in enumerate((["10.77.0.50", "10.77.0.60"], ["10.77.0.60"], ["10.77.0.50"]), 1):
+        assert c.svipctl("h1", "wait-ready", timeout=80).returncode == 0
+        new = c.dir / "new.conf"
+        new.write_text(c.config([Instance(vips=vips)]))
+        done = c.svipctl(c.nodes[n - 1], "config", "apply", str(new), timeout=60)
+        assert done.returncode == 0, done
+        eventually(lambda: [m[:3] for m in agreed(c, c.nodes)[before:]] == [("h1", "h1", "reconfigured")] * n,
+                   lambda: [moves(c, name) for name in c.nodes])
