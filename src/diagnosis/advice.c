@@ -44,7 +44,7 @@ advise_waking(struct cause *c, const char *host, bool blocked)
 	const char *replace = blocked ? forecast_next(c) : forecast_force(c, "force a handover");
 
 	cause_next(c,
-	    "on %s: check whether Redis is suspended, swapping, in a slow command or behind a firewall; replacing it would discard %s. To replace it anyway, %s",
+	    "on %s: check whether Redis is suspended, swapping, in a slow command or behind a firewall: «ps -o pid,stat,args -C ‹redis›-server» shows the first three as the states T, D and R; replacing it would discard %s. To replace it anyway, %s",
 	    host, price(c), replace);
 }
 

@@ -5,6 +5,7 @@ cause and the remedy."""
 import json
 import re
 import signal
+import subprocess
 import sys
 import time
 
@@ -91,6 +92,9 @@ def test_every_node_knows_what_is_wrong_with_the_masters_redis(make_cluster):
     c = make_cluster(**SLOW)
     c.signal("h1", signal.SIGSTOP, "redis-6379")
     reads(c, ["h1", "h2"], f"{VIP} is DOWN: Redis on {H1} does not answer; Sentinel fails over in", "suspended, swapping")
+    look, force = c.status("h2")["problems"][0]["next_commands"]
+    shown = subprocess.check_output(look, shell=True, text=True)
+    assert re.search(rf"^ *{c.hosts['h1'].procs['redis-6379'].pid} T", shown, re.M) and force.endswith("--force"), shown
     c.kill_redis("h1")
     reads(c, ["h1", "h2"], f"{VIP} is DOWN: Redis on {H1} is not running; Sentinel fails over in", f"start Redis on {H1}")
     eventually(lambda: "clients" in {x["cause"] for x in c.status("h2")["causes"]}, "the probe fails", patience=25)
