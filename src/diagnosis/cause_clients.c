@@ -34,7 +34,7 @@ static const struct {
 	[CLIENTS_FULL] = { "maxclients is reached there",
 	    "on the holder, close idle clients; then raise the limit with CONFIG SET maxclients" },
 	[CLIENTS_PROTECTED] = { "the Redis there is in protected mode",
-	    "set a password; or, only on trusted networks, let in everybody who can reach Redis: set protected-mode no in ‹redis›.conf" },
+	    "set a password, which all clients, replicas and Sentinels then need, too; or, only on trusted networks, let in everybody who can reach Redis: set protected-mode no in ‹redis›.conf" },
 	[CLIENTS_FAILS] = { "Redis does not answer, or closes the connection", on_holder },
 };
 

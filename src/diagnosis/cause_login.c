@@ -95,14 +95,14 @@ needless_password(struct cause *c, const struct server *s, const char *error)
 {
 	if (c->about != CAUSE_OF_SENTINEL && s->auth == &c->conf->redis_auth)
 		cause_next(c,
-		    "in svipd.conf, remove redis-user and redis-password-file from vip \"%s\", or set a password on the server (requirepass)",
+		    "in svipd.conf, remove redis-user and redis-password-file from vip \"%s\", or set a password on the server (requirepass), which all its clients then need, too",
 		    c->conf->name);
 	else if (serves_another(c))
 		cause_next(c,
-		    "in svipd.conf, move redis-password-file into the vip blocks of the masters that have a password, or set one on this server (requirepass)");
+		    "in svipd.conf, move redis-password-file into the vip blocks of the masters that have a password, or set one on this server (requirepass), which all its clients then need, too");
 	else
 		cause_next(c,
-		    "remove %s-password-file from svipd.conf, or set a password on the server (requirepass)",
+		    "remove %s-password-file from svipd.conf, or set a password on the server (requirepass), which all its clients then need, too",
 		    s->keys);
 	advise_other_nodes(c);
 	return cause_say(c, "%s %s has no password, but svipd.conf sets one for it: %s", s->who,

@@ -103,7 +103,7 @@ cause_redis_says(struct cause *c)
 		    redis, said);
 	case ERROR_PROTECTED:
 		cause_next(c,
-		    "set a password; or, only on trusted networks, let in everybody who can reach Redis: «%s‹redis›-cli -p %u CONFIG SET protected-mode no» (and in ‹redis›.conf)",
+		    "set a password, which all clients, replicas and Sentinels then need, too; or, only on trusted networks, let in everybody who can reach Redis: «%s‹redis›-cli -p %u CONFIG SET protected-mode no» (and in ‹redis›.conf)",
 		    markup_cli_env(c->set, set_redis_auth(c->set, c->conf)), c->conf->redis.port);
 		return cause_say(c,
 		    "the local Redis, %s, is in protected mode: it rejects connections from other hosts, including clients",

@@ -38,7 +38,7 @@ generate_warn_of_missing_servers(const struct generate_found *f)
 	else if (f->n_sentinels == 1 && f->n_nodes > 1)
 		generate_complain(text_host(&f->asked),
 		    text_of(
-		        "only this Sentinel was found, although there are replicas, so no failover is possible if its host fails: run at least three that can reach each other; that needs the same `requirepass` in each sentinel.conf, or else `protected-mode no`, which lets everybody who can reach a Sentinel control it; then wait 30 s, and %s",
+		        "only this Sentinel was found, although there are replicas, so no failover is possible if its host fails: run at least three that can reach each other; that needs the same `requirepass` in each sentinel.conf, which every application that asks Sentinel then needs, too, or else `protected-mode no`, which lets everybody who can reach a Sentinel control it; then wait 30 s, and %s",
 		        generate_advise_redo(f)));
 	else if (f->below_quorum != NULL)
 		generate_complain(generate_field(f->below_quorum, "name"),

@@ -376,7 +376,7 @@ def test_it_warns_of_a_single_sentinel_beside_replicas(make_cluster, remedy):
         done = attempt(c, *login, sentinel="127.0.0.1:26379")
         return done.returncode == 0 and len(written(done.stdout)[0]["sentinels"]) == sentinels and done
     warning = netns.eventually(lambda: finds(1), "they refuse each other", every=0.5).stderr
-    assert re.search("`requirepass`.*`protected-mode no`, which lets everybody", warning)
+    assert re.search("`requirepass`.*every application.*`protected-mode no`, which lets everybody", warning)
     for name in c.nodes:
         c.end(name, "sentinel", signal.SIGTERM)
         with open(c.hosts[name].dir / "sentinel.d/sentinel.conf", "a") as conf:
