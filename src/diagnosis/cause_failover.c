@@ -166,7 +166,7 @@ cause_cancel_permission(struct cause *c)
 	if (k == -1 || k >= c->set->n_sentinels)
 		return false;
 	cause_next(c,
-	    "add +sentinel|set to svipd's user on every Sentinel, in sentinel.conf and with ACL SETUSER, which also lets that user change a master's quorum and timeouts; then run «svipctl check»");
+	    "add '+sentinel|set' to svipd's user on every Sentinel, in sentinel.conf and with ACL SETUSER, which also lets that user change a master's quorum and timeouts; then run «svipctl check»");
 	return cause_say(c,
 	    "svipd could not cancel a failover that hangs, so clients could wait for minutes: Sentinel %s denies it SENTINEL SET",
 	    text_host(&c->set->sentinel[k]));

@@ -233,7 +233,7 @@ put_sockets(struct table *t, const struct report *r)
 	const char *remedy =
 	    s->destroy == EPERM
 	        ? "svipd needs CAP_NET_ADMIN in this network namespace"
-	        : "CONFIG_INET_DIAG_DESTROY in the kernel (module tcp_diag); or Redis 6.2, and the permission +client|kill for redis-user";
+	        : "CONFIG_INET_DIAG_DESTROY in the kernel (module tcp_diag); or Redis 6.2, and the permission '+client|kill' for redis-user";
 
 	/* Always OK, because svipd does not start without a packet socket. */
 	put(t, "packet-socket", OK, NULL, "svipd can announce the VIP and detect conflicts");
@@ -296,11 +296,11 @@ put_writes(struct table *t, const struct report *r)
 		put(t, "hold-writes", OK, NULL, "not tested: the local Redis executes no commands");
 	else
 		put(t, "hold-writes", DEGRADED,
-		    "Redis 6.2 or later, and the permissions +client|pause +client|unpause for redis-user",
+		    "Redis 6.2 or later, and the permissions '+client|pause' '+client|unpause' for redis-user",
 		    "%s: a planned failover loses writes", refusal);
 	if (refused(r, DEMOTE) != NULL)
 		put(t, "replicaof", DEGRADED,
-		    "give redis-user the permissions +replicaof +config|rewrite, which also let that user replace or copy the data",
+		    "give redis-user the permissions +replicaof '+config|rewrite', which also let that user replace or copy the data",
 		    "%s: after a handover the old master stays a master for 10 s, and then needs a full resynchronisation",
 		    refused(r, DEMOTE));
 }

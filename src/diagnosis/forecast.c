@@ -211,6 +211,6 @@ forecast_next(const struct cause *c)
 		    "let Sentinel promote the best replica, which discards any writes that it lacks");
 	if (promotion_fails(c, &o))
 		return discard_step(c, DISCARD_FAILOVER,
-		    "on each replica, permit Sentinel's user SLAVEOF, CONFIG REWRITE and CLIENT KILL (ACL LOG shows what is denied), and check that it is not loading; if no failover follows in 15 s, request one, which discards any writes that the replicas lack");
+		    "if ACL LOG on a replica shows that they are denied, permit Sentinel's user SLAVEOF, CONFIG REWRITE and CLIENT KILL on every Redis, including the master's when it is back (see \"The failover is overdue\" in RUNBOOK.md); check that no replica is loading; if no failover follows in 15 s, request one, which discards any writes that the replicas lack");
 	return force(c, &o, "force the failover, which discards any writes that the replicas lack");
 }

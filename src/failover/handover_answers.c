@@ -34,7 +34,7 @@ handover_replied(struct handover *h, int sentinel, const struct handover_reply *
 		handover_refuse(h,
 		    r->verdict == REPLICATION_NO_REPLICA
 		        ? "see SENTINEL REPLICAS; if the best replica has a long master-link-down-time: " PLAN_RELINK
-		        : "see that Sentinel's log; sentinel-user needs +sentinel|failover",
+		        : "see that Sentinel's log; sentinel-user needs '+sentinel|failover'",
 		    "Sentinel does not fail over: %s", r->text);
 }
 
@@ -78,7 +78,7 @@ handover_writes(struct handover *h, enum reply_fault fault, const char *text)
 	else
 		handover_refuse(h,
 		    reply_fault_is_refusal(fault)
-		        ? "redis-user needs +client|pause; before Redis 6.2 add --force, which may lose writes"
+		        ? "redis-user needs '+client|pause'; before Redis 6.2 add --force, which may lose writes"
 		        : SEE_HUNG,
 		    "the local Redis does not pause writes: %s", text);
 }

@@ -217,7 +217,7 @@ fail_after_abort(struct handover *h, const char *why)
 	h->request.said = NEWS_ABORTED;
 	h->attempt.following = false;
 	return handover_fail(h,
-	    "see the logs of Sentinel (-failover-abort-...) and of the replicas; Sentinel's user must be allowed SLAVEOF, CONFIG and CLIENT there",
+	    "see the logs of Sentinel (-failover-abort-...) and of the replicas; every Redis must permit Sentinel's user SLAVEOF, CONFIG REWRITE and CLIENT KILL: see \"The failover is overdue\" in RUNBOOK.md",
 	    "%s", why);
 }
 

@@ -131,7 +131,7 @@ generate_find_masters(struct generate_found *f, const struct given *g)
 	if (f->is_setup && generate_is_error(f->reply, "NOPERM"))
 		generate_fail(g->sentinel,
 		    text_of(
-		        "the user %s may not list the masters: give it the permission +sentinel|masters, or name another with --sentinel-user",
+		        "the user %s may not list the masters: give it the permission '+sentinel|masters', or name another with --sentinel-user",
 		        g->user ?: "default"));
 	generate_need_answer(&f->sentinel, g->sentinel, f->reply);
 	if (g->user != NULL && g->user[0] != '\0' && !f->sentinel.logged_in)
