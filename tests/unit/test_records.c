@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Records keep the layout of 0.4.0, and each one that is queued reaches the peers once. */
+/* Records keep their released layout, and each one that is queued reaches the peers once. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -159,12 +159,29 @@ a_record_of_an_unknown_instance_does_not_hide_the_next(void **state)
 	assert_false(records_next(&r, &hb, RECORD_POSITION));
 }
 
+static void
+the_keys_of_extension_fields_are_those_of_the_protocol_and_differ(void **state)
+{
+	assert_int_equal(record_get_word_key(WORD_CLIENTS, 0), 0x636c69656e747300);
+	assert_int_equal(record_get_word_key(WORD_FAILOVER, 0), 0x6661696c6f766572);
+	assert_int_equal(record_get_word_key(WORD_LAG, 0), 0x7265706c2d6c6167);
+	assert_int_equal(record_get_word_key(WORD_MOVER, 1), 0x6d6f766572000001);
+	assert_int_equal(record_get_word_key(WORD_PAUSE, 0), 0x7376697070617573);
+	assert_int_equal(record_get_word_key(WORD_FILE, 0), 0x7376697066696c65);
+	for (enum word_kind a = 0; a < WORD_KINDS; a++) {
+		assert_int_not_equal(record_get_word_key(a, 0), 0);
+		for (enum word_kind b = 0; b < a; b++)
+			assert_int_not_equal(record_get_word_key(a, 0), record_get_word_key(b, 0));
+	}
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_layouts_are_those_of_the_protocol),
 		cmocka_unit_test(values_out_of_range_are_refused),
+		cmocka_unit_test(the_keys_of_extension_fields_are_those_of_the_protocol_and_differ),
 		cmocka_unit_test_setup(each_record_is_sent_once_and_kinds_are_not_mixed, setup),
 		cmocka_unit_test_setup(
 		    a_record_of_an_unknown_instance_does_not_hide_the_next, setup),
