@@ -8,11 +8,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "os/clock.h"
 #include "wire/config_reply.h"
 #include "wire/hiredis_codec.h"
 #include "wire/readiness_reply.h"
 
-enum { SETTING_MAX = 256 }; /* a longer value counts as unknown */
+enum { SETTING_MAX = 256 };    /* a longer value counts as unknown */
+enum { PORT_EVERY_MS = 1000 }; /* CONFIG SET can change a port at any time */
 
 /* ---- whether CONFIG works ---- */
 
@@ -156,6 +158,31 @@ redis_server_get_setting(
 {
 	return rconn_command(set->link[instance].keep.conn, RCONN_WORDS("CONFIG", "GET", name),
 	    on_setting, (uintptr_t)told);
+}
+
+static void
+on_other_port(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct link *l = ((struct rkeep *)ctx)->ctx;
+
+	if (config_result(reply) == CONFIG_NO_ANSWER)
+		return;
+	if (config_result(reply) != CONFIG_DONE)
+		l->port_due = asked + RCONN_DENIED_MS;
+	l->set->owner->other_port(l->instance, config_reply_port(reply));
+}
+
+void
+redis_server_read_other_port(struct link *l)
+{
+	svip_ms now = clock_ms();
+	const char *name;
+
+	if (l->set->owner->other_port == NULL || now < l->port_due)
+		return;
+	name = redis_server_auth(l)->tls != NULL ? "port" : "tls-port";
+	if (rconn_command(l->keep.conn, RCONN_WORDS("CONFIG", "GET", name), on_other_port, 0) == 0)
+		l->port_due = now + PORT_EVERY_MS;
 }
 
 static void

@@ -37,6 +37,7 @@ struct link {
 	bool loaded;            /* Redis has finished loading; checked on each connection */
 	bool loading_hidden;    /* the last INFO persistence was forbidden */
 	bool aof_wanted;        /* the next ROLE comes with INFO persistence */
+	svip_ms port_due;       /* when ROLE next comes with the query for the other port */
 	int min_replicas;       /* min-replicas-to-write, as last read */
 	enum redis_server_result config_access;
 	bool rewrite_failed;
@@ -57,6 +58,8 @@ struct redis_server {
 	struct link link[SVIP_INSTANCES_MAX]; /* by instance */
 };
 
+const struct set_auth *redis_server_auth(const struct link *);
+
 /* Logs a change of the connection's state. */
 void redis_server_log_state(struct link *, bool up, const char *word, const char *error);
 
@@ -65,6 +68,8 @@ void redis_server_ask_role(struct link *);
 /* Sends the regular ROLE if the last one is at least `age_ms` old. */
 void redis_server_poll_role(struct link *, svip_ms age_ms, svip_ms now);
 
+/* Queues the query for the owner's other_port(), if it is due. */
+void redis_server_read_other_port(struct link *);
 /* Queues the query for link.min_replicas. Returns 0, -ENOTCONN or -ENOBUFS. */
 int redis_server_read_min_replicas(struct link *);
 /* Update link.config_access and link.rewrite_failed from a reply, which may be NULL. */

@@ -101,6 +101,7 @@ redis_server_ask_role(struct link *l)
 	if (l->again || (!l->loaded && rconn_ask(l->keep.conn, RCONN_WORDS("INFO", "persistence"),
 	                                   on_loading, 0) != 0))
 		return;
+	redis_server_read_other_port(l);
 	l->role_asked = clock_ms();
 	l->out += rconn_ask(l->keep.conn, RCONN_WORDS("ROLE"), on_role, 0) == 0;
 }

@@ -42,6 +42,16 @@ config_reply_number(const struct redisReply *r)
 	return config_value_number(length >= 0 && length < (int)sizeof(text) ? text : NULL);
 }
 
+int
+config_reply_port(const struct redisReply *r)
+{
+	int port = config_reply_number(r);
+
+	if (r != NULL && r->type == REDIS_REPLY_ARRAY && r->elements == 0)
+		return 0;
+	return port <= UINT16_MAX ? port : SETTING_UNKNOWN;
+}
+
 bool
 config_reply_file(const struct redisReply *r, char *out, size_t size)
 {

@@ -26,6 +26,8 @@ int config_reply_text(const struct redisReply *, char *out, size_t size);
 int config_value_number(const char *value);
 /* Returns the value in a reply as such a number. */
 int config_reply_number(const struct redisReply *);
+/* Returns the value as a port. A Redis that lacks the setting has no such port, which is 0. */
+int config_reply_port(const struct redisReply *);
 
 /*
  * Copies the absolute path of the server's configuration file from a reply to INFO, without
