@@ -21,6 +21,8 @@ struct given {
 	const char *server_name, *redis_user, *redis_password_file;
 	int allow_used_address;  /* for the commands that introduce a VIP */
 	const char *fence, *dir; /* for `setup`; NULL: not given */
+	const char *file;        /* for `tune`; NULL: not given */
+	int dry_run, yes, cache; /* for `tune` */
 	int n_vips;
 	const char **vip;
 	int n_absent; /* for `config apply`: nodes that may be missing */
@@ -120,5 +122,8 @@ void keygen_make_line(char line[KEYGEN_LINE_LEN]);
 
 /* Writes svipd.conf, a key and the passwords for a new cluster: all of these files, or none. */
 command setup_host;
+
+/* Applies the recommended settings on this host. Returns 3 if anything is left to do. */
+command tune_host;
 
 #endif

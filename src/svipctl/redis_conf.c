@@ -6,6 +6,7 @@
 #include "redis_conf.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <errno.h>
 #include <glob.h>
 #include <limits.h>
@@ -31,6 +32,7 @@ struct check {
 	redis_conf_report *report;
 	void *ctx;
 	int reports[REDIS_CONF_VERDICTS];
+	const char *name, *alias; /* for redis_conf_find(); each may be NULL */
 };
 
 /* The reading of one main file. */
@@ -44,6 +46,8 @@ struct scan {
 	int modules;    /* `loadmodule` lines */
 	/* Clauses about the first finding of each kind, or "". */
 	char duplicate[TEXT_MAX], role[TEXT_MAX], shared[TEXT_MAX], unread[TEXT_MAX];
+	struct redis_conf_setting setting;
+	bool main_has_setting;
 };
 
 /* ---- paths ---- */
@@ -120,6 +124,37 @@ note_role(struct scan *s, const char *path, int number, const char *master)
 		    text_of("%s, whose line %d sets replicaof", markup_escape(path), number));
 }
 
+/* Returns the rest of a line that begins with the words of this name, or NULL. */
+static const char *
+skip_name(const char *line, const char *name)
+{
+	char word[PATH_MAX], wanted[PATH_MAX];
+
+	while (name != NULL && *name != '\0') {
+		redis_file_read_word(&line, word);
+		redis_file_read_word(&name, wanted);
+		if (strcasecmp(word, wanted) != 0)
+			return NULL;
+	}
+	return name != NULL ? line + strspn(line, " \t") : NULL;
+}
+
+static void
+note_setting(struct scan *s, const char *line)
+{
+	const char *rest = skip_name(line, s->check->name) ?: skip_name(line, s->check->alias);
+	size_t len;
+
+	if (rest == NULL)
+		return;
+	for (len = strlen(rest); len > 0 && isspace((unsigned char)rest[len - 1]);)
+		len--;
+	snprintf(s->setting.value, sizeof(s->setting.value), "%.*s", (int)len, rest);
+	s->setting.is_found = true;
+	s->setting.is_overridden = s->depth > 0 && s->main_has_setting;
+	s->main_has_setting |= s->depth == 0;
+}
+
 static void scan_include(struct scan *, const char *path);
 
 static void
@@ -128,6 +163,7 @@ scan_line(struct scan *s, const char *path, int number, const char *line)
 	char directive[PATH_MAX], argument[PATH_MAX];
 	bool user, module;
 
+	note_setting(s, line);
 	redis_file_read_word(&line, directive);
 	redis_file_read_word(&line, argument);
 	if (argument[0] == '\0')
@@ -390,4 +426,17 @@ redis_conf_check(
 		check_server(&c, servers, i);
 		check_neighbours(&c, servers, i);
 	}
+}
+
+const char *
+redis_conf_find(
+    const char *path, const char *name, const char *alias, struct redis_conf_setting *setting)
+{
+	static struct check c;
+	static struct scan s;
+
+	c = (struct check){ .name = name, .alias = alias };
+	(void)scan_main_file(&s, &c, path);
+	*setting = s.setting;
+	return s.unread[0] != '\0' ? text_of("%s", s.unread) : NULL;
 }

@@ -13,6 +13,7 @@
 #ifndef SVIPCTL_REDIS_CONF_H
 #define SVIPCTL_REDIS_CONF_H
 
+#include <limits.h>
 #include <stdbool.h>
 
 /* From the least serious to the most. */
@@ -46,5 +47,20 @@ typedef void redis_conf_report(
  * files in their directories. Reports the first few findings of each kind.
  */
 void redis_conf_check(const struct redis_conf_server *, int n, redis_conf_report *, void *ctx);
+
+/* The last line for one setting in a main file and its includes. That is the one which counts. */
+struct redis_conf_setting {
+	bool is_found;
+	/* It is in an included file, after a line of the main file. A rewrite keeps only the latter. */
+	bool is_overridden;
+	char value[PATH_MAX]; /* the rest of the line, with its quotes */
+};
+
+/*
+ * Finds a setting by its name or its alias, which may be NULL. A name may be two words, as in
+ * "user default". Returns NULL, or which file cannot be read and why, from text_of().
+ */
+const char *redis_conf_find(
+    const char *path, const char *name, const char *alias, struct redis_conf_setting *);
 
 #endif

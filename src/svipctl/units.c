@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Reads systemd's units with systemctl(1). Must change nothing, print nothing, and never wait for
- * a systemd that hangs.
+ * Reads systemd's units with systemctl(1). Must start or stop nothing, print nothing, and never
+ * wait for a systemd that hangs.
  */
 #include "units.h"
 
@@ -17,8 +17,11 @@
 #define SHOW                                                                                       \
 	"exec </dev/null 2>/dev/null; exec timeout -s KILL 5 systemctl show "                      \
 	"-p Id,LoadState,ActiveState,UnitFileState,Job,MainPID,Type,ExecStart,TimeoutStartUSec "   \
+	"-p LimitCORESoft,RestartUSec "                                                            \
 	"-p Before,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy "                              \
 	"--state=active,activating,reloading '*.service' '*.target' " UNITS_STOP
+
+#define RELOAD "exec </dev/null >/dev/null 2>&1; exec timeout -s KILL 60 systemctl daemon-reload"
 
 /* Reads lines of NAME=VALUE, with an empty line between two units. */
 static json_t *
@@ -48,11 +51,17 @@ parse_units(FILE *f)
 	return units;
 }
 
+bool
+units_have_systemd(void)
+{
+	/* sd_booted(3) tests for this directory. */
+	return access("/run/systemd/system", F_OK) == 0;
+}
+
 json_t *
 units_read(void)
 {
-	/* sd_booted(3) tests for this directory. */
-	FILE *f = access("/run/systemd/system", F_OK) == 0 ? popen(SHOW, "re") : NULL;
+	FILE *f = units_have_systemd() ? popen(SHOW, "re") : NULL;
 	json_t *units;
 
 	if (f == NULL)
@@ -62,6 +71,21 @@ units_read(void)
 		return units;
 	json_decref(units);
 	return NULL;
+}
+
+bool
+units_reload(void)
+{
+	return system(RELOAD) == 0;
+}
+
+bool
+units_lacks_recommendation(const json_t *unit, enum recommendation_unit_key key)
+{
+	const struct recommendation_unit *rule = recommendation_get_unit(key);
+	const char *shown = field_text(unit, rule->property, NULL);
+
+	return shown != NULL && !rule->accepts(shown, field_text(unit, "Type", ""));
 }
 
 /* Adds the names in a list with spaces to a set. systemctl quotes a name that has a backslash. */

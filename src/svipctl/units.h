@@ -6,14 +6,25 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#include "cluster/recommendation.h"
+
 #define UNITS_SVIPD "svipd.service"
 #define UNITS_STOP "svipd-stop.service"
+
+/* Returns true if systemd has booted this system. */
+bool units_have_systemd(void);
 
 /*
  * Returns the services and targets that run or are starting, and UNITS_STOP, by name. The caller
  * frees them. Returns NULL without systemd, or without its complete answer within 5 s.
  */
 json_t *units_read(void);
+
+/* Runs `systemctl daemon-reload`, which restarts nothing. Returns false if that fails. */
+bool units_reload(void);
+
+/* Returns true if the unit is known to lack this recommended setting. */
+bool units_lacks_recommendation(const json_t *unit, enum recommendation_unit_key);
 
 /* Returns true if `first` is ordered before `second`, also through others. It then stops later. */
 bool units_are_ordered(const json_t *units, const char *first, const char *second);

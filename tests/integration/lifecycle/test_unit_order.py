@@ -170,7 +170,7 @@ def test_check_notes_the_units_and_its_commands_cure_them(make_cluster):
     h1.sh(f"sed -i 's/ svipd.service//' {UNITS}/test.target; systemctl disable svipd")
     write(h1.path(f"{UNITS}/cache.service.d/timeout.conf"), "[Service]\nTimeoutSec=5min\n")
     rename_redis(h1, "cache")
-    found = [row for row in notes(h1) if "systemctl" in row["remedy"]]
+    found = [row for row in notes(h1) if "systemctl" in row["remedy"] or row["name"] == "start-timeout"]
     assert [row["name"] for row in found] == ["unit-disabled", "unit-disabled", "stop-order", "start-timeout"]
     cure(h1, found)
     assert unit_notes(h1) == []

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* The recommended settings, as `svipctl check` examines them and `svipctl tune` applies them. */
+#ifndef CLUSTER_RECOMMENDATION_H
+#define CLUSTER_RECOMMENDATION_H
+
+#include "setup.h"
+
+/* For a setting of Redis or Sentinel. "yes" is 1, and "no" is 0. */
+struct recommendation {
+	int least, most; /* the values that are fine; the first is the recommended one */
+	int tolerated;   /* unless 0, a value from here up is fine if all servers have it */
+	int built_in;    /* what Redis 7 takes if redis.conf lacks the setting */
+	bool boolean;
+	bool by_hand;       /* `tune` leaves it to the operator */
+	const char *alias;  /* an older name that redis.conf may use, or NULL */
+	const char *effect; /* of another value */
+	const char *price;  /* of the recommended value, or NULL */
+};
+
+struct recommendation recommendation_get(const struct settings *, enum setup_key);
+
+bool recommendation_accepts(const struct recommendation *, int value);
+
+/* The next two take the values of n servers, each of which may be SETTING_UNKNOWN. */
+
+/* Returns true if all servers that have answered have the same value, and that is tolerated. */
+bool recommendation_tolerates(const struct recommendation *, const int *value, int n);
+/*
+ * Returns the value that all servers should have: the commonest of theirs that is fine, the larger
+ * in a tie, or else the recommended one.
+ */
+int recommendation_choose_value(const struct recommendation *, const int *value, int n);
+
+/* Returns a value as the server spells it, from text_of(). */
+const char *recommendation_format(const struct recommendation *, int value);
+
+enum recommendation_unit_key {
+	RECOMMENDATION_START_TIMEOUT,
+	RECOMMENDATION_CORE_LIMIT,
+	RECOMMENDATION_RESTART_DELAY,
+	RECOMMENDATION_UNIT_KEYS,
+};
+
+/* For a setting of systemd's unit for Redis. */
+struct recommendation_unit {
+	const char *name;        /* of the note in `check` */
+	const char *key, *value; /* in the section [Service] */
+	const char *property;    /* under which systemctl shows it */
+	/* Takes that property, and the unit's Type. */
+	bool (*accepts)(const char *shown, const char *type);
+	const char *effect, *price;
+};
+
+const struct recommendation_unit *recommendation_get_unit(enum recommendation_unit_key);
+
+#endif

@@ -1,0 +1,275 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Adds the VIPs to a `bind` that names single addresses. Must keep those addresses in their order,
+ * and never open Redis on a network where it does not listen yet.
+ */
+#include "tune_in.h"
+
+#include <errno.h>
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "net/listen_probe.h"
+#include "redis_file.h"
+#include "util/text.h"
+
+#define BY_HAND "follow \"Add only the VIP to bind\" in COMPATIBILITY.md"
+#define EFFECT "clients cannot connect to the VIP on this host"
+
+/* ---- the words of a `bind` ---- */
+
+/* Copies the next address, and returns false at the end. A minus sign makes it optional. */
+static bool
+read_address(const char **at, char word[PATH_MAX], bool *is_optional)
+{
+	(void)redis_file_read_word(at, word);
+	*is_optional = word[0] == '-';
+	if (*is_optional)
+		memmove(word, word + 1, strlen(word));
+	return word[0] != '\0';
+}
+
+/* Returns true if this host has the address: on that interface, or on any if it is NULL. */
+static bool
+has_address(const char *interface, const struct svip_addr *addr)
+{
+	struct ifaddrs *all;
+	struct svip_addr own;
+	bool found = false;
+
+	if (getifaddrs(&all) == -1)
+		return false;
+	for (const struct ifaddrs *a = all; a != NULL && !found; a = a->ifa_next) {
+		/* An IPv4 address may have a label, as in "eth0:1". */
+		size_t len = strcspn(a->ifa_name, ":");
+
+		found = a->ifa_addr != NULL && svip_addr_from(a->ifa_addr, &own) &&
+		        svip_addr_same(&own, addr) &&
+		        (interface == NULL || (strlen(interface) == len &&
+		                                  strncmp(a->ifa_name, interface, len) == 0));
+	}
+	freeifaddrs(all);
+	return found;
+}
+
+/* What a `bind` means for one VIP, from the least to the most. */
+enum reach {
+	REACH_OTHER_NETWORKS,
+	REACH_SAME_NETWORK, /* it names an address of the same family on the VIP's interface */
+	REACH_NAMED,
+	REACH_ALL,
+};
+
+static enum reach
+classify_address(const char *word, const struct set_instance *in, const struct svip_addr *vip)
+{
+	const struct svip_addr any = { .family = vip->family };
+	struct svip_addr addr;
+
+	if (strcmp(word, vip->family == 4 ? "*" : "::*") == 0)
+		return REACH_ALL;
+	if (!svip_addr_parse(word, &addr) || addr.family != vip->family)
+		return REACH_OTHER_NETWORKS;
+	if (svip_addr_same(&addr, &any))
+		return REACH_ALL;
+	if (svip_addr_same(&addr, vip))
+		return REACH_NAMED;
+	return !svip_addr_loopback(&addr) && has_address(in->interface, &addr)
+	           ? REACH_SAME_NETWORK
+	           : REACH_OTHER_NETWORKS;
+}
+
+static enum reach
+classify_bind(const char *bind, const struct set_instance *in, const struct svip_addr *vip)
+{
+	enum reach best = REACH_OTHER_NETWORKS;
+	char word[PATH_MAX];
+	bool is_optional;
+
+	/* Redis 6.2 shows an empty `bind` if it listens at all addresses. */
+	if (bind[0] == '\0')
+		return REACH_ALL;
+	while (read_address(&bind, word, &is_optional)) {
+		enum reach reach = classify_address(word, in, vip);
+
+		best = reach > best ? reach : best;
+	}
+	return best;
+}
+
+/* Redis closes its sockets before it binds anew, and exits if it can restore none of them. */
+static const char *
+check_addresses_exist(const char *bind, const struct svip_addr *vip)
+{
+	const struct svip_addr any4 = { .family = 4 }, any6 = { .family = 6 };
+	struct svip_addr addr;
+	char word[PATH_MAX];
+	bool is_optional;
+
+	while (read_address(&bind, word, &is_optional)) {
+		/* The sysctl lets Redis bind any address of the VIP's family. */
+		if (is_optional || !svip_addr_parse(word, &addr) || addr.family == vip->family)
+			continue;
+		if (!svip_addr_same(&addr, &any4) && !svip_addr_same(&addr, &any6) &&
+		    !has_address(NULL, &addr))
+			return text_of("it names %s, which this host no longer has", word);
+	}
+	return NULL;
+}
+
+/* ---- the sysctl ---- */
+
+static const char *
+write_sysctl(const char *path)
+{
+	FILE *file = fopen(path, "we");
+
+	if (file != NULL)
+		fputs("1\n", file);
+	if (file != NULL && fclose(file) == 0)
+		return NULL;
+	return text_of("%s cannot be written: %s", path, strerror(errno));
+}
+
+/* Lets a standby's Redis listen at an address that the host lacks, now and after every boot. */
+static bool
+allow_nonlocal_bind(struct tune *t, int family)
+{
+	char name[32], path[64], file[64], line[64];
+	struct tune_change change = { "the kernel", name, "0", "1",
+		"Redis cannot listen at the VIP before this host has it",
+		"any program may bind an address that this host does not have" };
+	const char *why = NULL;
+
+	snprintf(name, sizeof(name), "net.ipv%d.ip_nonlocal_bind", family);
+	snprintf(path, sizeof(path), "/proc/sys/net/ipv%d/ip_nonlocal_bind", family);
+	snprintf(file, sizeof(file), "/etc/sysctl.d/90-redis-vip-ipv%d.conf", family);
+	snprintf(line, sizeof(line), "%s = 1", name);
+	if (tune_file_read_number(path, "") != 1) {
+		if (tune_begin(t, &change))
+			why = write_sysctl(path);
+		if (!tune_end(t, why, "bind needs it, so set it from outside; " TUNE_AGAIN))
+			return false;
+	}
+	change = (struct tune_change){ file, name, "not set", "1", "a reboot resets it", NULL };
+	(void)tune_file_ensure_line(t, &change, line);
+	return true;
+}
+
+/* ---- the running Redis, and its file ---- */
+
+/* A `bind` before and after the change. */
+struct bind {
+	char from[TEXT_MAX], to[TEXT_MAX];
+	bool is_deaf; /* it names a VIP, but Redis has started without the sysctl */
+};
+
+/*
+ * The minus sign lets Redis start without the sysctl. The VIP comes last, because Redis 6.2
+ * connects to its master from the first address.
+ */
+static void
+add_vip(struct tune *t, struct tune_server *s, struct bind *b, const struct set_instance *in,
+    const struct svip_addr *vip)
+{
+	enum reach reach = classify_bind(b->from, in, vip);
+	const char *why;
+
+	if (reach == REACH_ALL)
+		return;
+	if (s->pid == 0)
+		why = "it names single addresses, and the sysctl for the VIP is out of reach";
+	else if (reach == REACH_OTHER_NETWORKS)
+		why = text_of(
+		    "it has no IPv%d address of %s, so adding %s would open Redis to another network",
+		    vip->family, in->interface, text_addr(vip));
+	else
+		why = check_addresses_exist(b->from, vip);
+	if (why != NULL) {
+		if (s->pid != 0 || reach != REACH_NAMED)
+			tune_leave(t, s->name, "bind", why, BY_HAND);
+		return;
+	}
+	if (!allow_nonlocal_bind(t, vip->family))
+		return;
+	if (reach == REACH_NAMED)
+		b->is_deaf |= listen_probe_at(vip, in->redis.port) == 0;
+	else
+		snprintf(b->to, sizeof(b->to), "%s", text_of("%s -%s", b->to, text_addr(vip)));
+}
+
+/* Clients of a proxy must not be able to go around it. */
+static bool
+serves_clients(const struct tune *t, const struct tune_server *s, const struct set_instance *in)
+{
+	uint16_t port = set_client_port(t->set, in);
+
+	return svip_host_same(&in->redis, &s->instance->redis) &&
+	       (port == 0 || port == in->redis.port);
+}
+
+static void
+add_vips(struct tune *t, struct tune_server *s, struct bind *b, const char *bind)
+{
+	b->is_deaf = false;
+	snprintf(b->from, sizeof(b->from), "%s", bind);
+	snprintf(b->to, sizeof(b->to), "%s", bind);
+	for (int i = 0; i < t->set->n_instances; i++) {
+		const struct set_instance *in = &t->set->instance[i];
+
+		for (int k = 0; k < in->n_addresses && serves_clients(t, s, in); k++)
+			add_vip(t, s, b, in, &in->address[k]);
+	}
+}
+
+/* Returns false if the running `bind` could not be read or changed. */
+static bool
+change_running_bind(struct tune *t, struct tune_server *s)
+{
+	static struct bind b;
+	const char *value, *why = tune_server_get(s, "bind", &value);
+
+	if (why != NULL) {
+		tune_leave(t, s->name, "bind", why, "correct that; " TUNE_AGAIN);
+		return false;
+	}
+	add_vips(t, s, &b, value ?: "");
+	if (strcmp(b.from, b.to) == 0 && !b.is_deaf)
+		return true;
+	if (tune_begin(t, &(struct tune_change){ s->name, "bind", b.from, b.to, EFFECT, NULL }))
+		why = tune_server_set(s, "bind", b.to);
+	return tune_end(t, why, BY_HAND);
+}
+
+/* The file's own line is extended, because it may be an edit that Redis has not loaded yet. */
+static void
+change_saved_bind(struct tune *t, struct tune_server *s)
+{
+	static struct redis_conf_setting saved;
+	static struct bind b;
+	const char *why;
+
+	if (redis_conf_find(s->file, "bind", NULL, &saved) != NULL)
+		return;
+	add_vips(t, s, &b, saved.value);
+	if (strcmp(b.from, b.to) == 0)
+		return;
+	why = tune_server_check_saving(s, "bind", &saved);
+	if (why != NULL) {
+		tune_leave(t, s->name, "bind", why, BY_HAND);
+		return;
+	}
+	if (tune_begin(t, &(struct tune_change){ s->file, "bind", b.from, b.to,
+	                      "after a restart of Redis, " EFFECT, NULL }))
+		why = tune_server_save(s, "bind", b.to);
+	(void)tune_end(t, why, "correct that; " TUNE_AGAIN);
+}
+
+void
+tune_bind(struct tune *t, struct tune_server *s)
+{
+	if (change_running_bind(t, s) && s->file[0] != '\0')
+		change_saved_bind(t, s);
+}

@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Reads single lines of files, and appends to files. Must never replace a file or remove a line, so
+ * that the owner, the mode and all that others have written stay as they are.
+ */
+#include "tune_in.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "util/text.h"
+
+const char *
+tune_file_find_line(const char *path, const char *begin)
+{
+	FILE *file = fopen(path, "re");
+	const char *rest = NULL;
+	char *line = NULL;
+	size_t size = 0;
+
+	if (file == NULL)
+		return NULL;
+	while (rest == NULL && getline(&line, &size, file) != -1) {
+		if (strncmp(line, begin, strlen(begin)) == 0)
+			rest = text_of("%s", line + strlen(begin));
+	}
+	free(line);
+	fclose(file);
+	return rest;
+}
+
+bool
+tune_file_has_line(const char *path, const char *line)
+{
+	const char *rest = tune_file_find_line(path, line);
+
+	return rest != NULL && rest[strspn(rest, " \t\r\n")] == '\0';
+}
+
+long long
+tune_file_read_number(const char *path, const char *label)
+{
+	const char *rest = tune_file_find_line(path, label) ?: "";
+
+	rest += strspn(rest, " \t");
+	return isdigit((unsigned char)*rest) ? strtoll(rest, NULL, 10) : -1;
+}
+
+/* A failure shows when the file is opened. */
+static void
+make_directories(const char *path)
+{
+	char part[PATH_MAX];
+
+	for (const char *slash = path; (slash = strchr(slash + 1, '/')) != NULL;) {
+		snprintf(part, sizeof(part), "%.*s", (int)(slash - path), path);
+		(void)mkdir(part, 0755);
+	}
+}
+
+/* Returns 0 or an errno. A part of a line could keep Redis from starting, so none is left. */
+static int
+write_at_end(int fd, const struct stat *st, const char *lines)
+{
+	char last = '\n';
+	const char *text;
+	ssize_t written;
+
+	if (st->st_size > 0 && pread(fd, &last, 1, st->st_size - 1) != 1)
+		return EIO;
+	text = text_of("%s%s\n", last == '\n' ? "" : "\n", lines);
+	written = write(fd, text, strlen(text));
+	if (written == -1)
+		return errno;
+	if ((size_t)written < strlen(text))
+		return ftruncate(fd, st->st_size) == 0 ? ENOSPC : errno;
+	return fsync(fd) == 0 ? 0 : errno;
+}
+
+/* Redis' user owns the directory of redis.conf, and must not lead root to another user's file. */
+static int
+append_to_open_file(int fd, const char *path, const char *lines)
+{
+	struct stat link, st;
+
+	if (fstat(fd, &st) == -1 || lstat(path, &link) == -1)
+		return errno;
+	if (link.st_uid != 0 && link.st_uid != st.st_uid)
+		return EPERM;
+	return write_at_end(fd, &st, lines);
+}
+
+const char *
+tune_file_append(const char *path, const char *lines, bool create)
+{
+	mode_t mask = umask(022);
+	int fd, error;
+
+	if (create)
+		make_directories(path);
+	fd = open(path, O_RDWR | O_APPEND | O_CLOEXEC | (create ? O_CREAT : 0), 0644);
+	error = fd == -1 ? errno : append_to_open_file(fd, path, lines);
+	umask(mask);
+	if (fd != -1)
+		close(fd);
+	return error == 0 ? NULL : text_of("%s cannot be written: %s", path, strerror(error));
+}
+
+bool
+tune_file_ensure_line(struct tune *t, const struct tune_change *change, const char *line)
+{
+	const char *why = NULL;
+
+	if (tune_file_has_line(change->where, line))
+		return true;
+	if (tune_begin(t, change))
+		why = tune_file_append(change->where, line, true);
+	return tune_end(t, why, "let root write that file; " TUNE_AGAIN);
+}

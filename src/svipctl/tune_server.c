@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Reads and changes the settings of a local Redis. Must never send CONFIG REWRITE: that would drop
+ * the edits of redis.conf that Redis has not loaded, and save somebody's temporary settings.
+ */
+#include "tune_in.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "units.h"
+#include "util/text.h"
+
+#define HEADING "# Added by svipctl tune. The last line for a setting counts."
+
+/* ---- connections and replies ---- */
+
+const char *
+tune_check_reply(const struct conn *c, const redisReply *reply)
+{
+	if (reply == NULL)
+		return text_of("%s", c->why);
+	return reply->type == REDIS_REPLY_ERROR ? text_of("it answers \"%.200s\"", reply->str)
+	                                        : NULL;
+}
+
+const char *
+tune_connect(struct conn *c, const struct set_auth *auth, const struct svip_host *host)
+{
+	redisReply *reply;
+	const char *why;
+
+	conn_open(c, auth->tls, host);
+	if (auth->password[0] == '\0')
+		return c->failure == CONN_FINE ? NULL : text_of("%s", c->why);
+	reply = conn_auth(c, auth->user[0] != '\0' ? auth->user : NULL, auth->password);
+	why = tune_check_reply(c, reply);
+	freeReplyObject(reply);
+	return why;
+}
+
+const char *
+tune_info_text(const redisReply *info, const char *name)
+{
+	char label[SVIP_NAME_MAX];
+	const char *at = NULL;
+
+	snprintf(label, sizeof(label), "\n%s:", name);
+	if (info != NULL && info->type == REDIS_REPLY_STRING)
+		at = strstr(info->str, label);
+	if (at == NULL)
+		return "";
+	at += strlen(label);
+	return text_of("%.*s", (int)strcspn(at, "\r\n"), at);
+}
+
+long long
+tune_info_number(const redisReply *info, const char *name)
+{
+	const char *text = tune_info_text(info, name);
+
+	return text[0] != '\0' ? strtoll(text, NULL, 10) : -1;
+}
+
+/* ---- settings ---- */
+
+const char *
+tune_server_cli(const struct tune *t, const struct tune_server *s)
+{
+	const struct set_instance *in = s->instance;
+
+	return markup_cli(t->set, set_redis_auth(t->set, in), in->redis.name, in->redis.port);
+}
+
+const char *
+tune_server_get(struct tune_server *s, const char *name, const char **value)
+{
+	redisReply *reply = conn_command(&s->conn, "CONFIG GET %s", name);
+	const char *why = tune_check_reply(&s->conn, reply);
+
+	*value = NULL;
+	if (why == NULL && reply->type == REDIS_REPLY_ARRAY && reply->elements == 2)
+		*value = text_of("%s", reply->element[1]->str ?: "");
+	freeReplyObject(reply);
+	return why;
+}
+
+const char *
+tune_server_set(struct tune_server *s, const char *name, const char *value)
+{
+	redisReply *reply = conn_command(&s->conn, "CONFIG SET %s %s", name, value);
+	const char *why = tune_check_reply(&s->conn, reply);
+
+	freeReplyObject(reply);
+	return why;
+}
+
+const char *
+tune_server_check_saving(
+    const struct tune_server *s, const char *name, const struct redis_conf_setting *saved)
+{
+	if (s->unit != NULL && units_has_argument(s->unit, text_of("--%s", name)))
+		return "the command line in its unit sets this, and overrides the file";
+	if (saved->is_overridden)
+		return text_of("a file that %s includes overrides this", s->file);
+	if (access(s->file, W_OK) == -1)
+		return text_of("%s cannot be written: %s", s->file, strerror(errno));
+	return NULL;
+}
+
+/*
+ * Redis may rewrite the file at any moment, to record a new role. Replacing the file could undo
+ * that. An appended line can only be lost, and then to a rewrite that saves the running value.
+ */
+const char *
+tune_server_save(const struct tune_server *s, const char *name, const char *value)
+{
+	bool has_heading = tune_file_has_line(s->file, HEADING);
+
+	return tune_file_append(
+	    s->file, text_of("%s%s %s", has_heading ? "" : HEADING "\n", name, value), false);
+}
+
+/* ---- the process and its file ---- */
+
+static bool
+is_same_file(const char *a, const char *b)
+{
+	struct stat one, other;
+
+	return stat(a, &one) == 0 && stat(b, &other) == 0 && one.st_dev == other.st_dev &&
+	       one.st_ino == other.st_ino;
+}
+
+/* In a container, Redis has another number for its process, and other files at the same paths. */
+static bool
+shares_this_system(long long pid, const char *directory, const char *file)
+{
+	return is_same_file(text_of("/proc/%lld/ns/net", pid), "/proc/self/ns/net") &&
+	       is_same_file(text_of("/proc/%lld/cwd", pid), directory) &&
+	       (file[0] == '\0' || is_same_file(text_of("/proc/%lld/root%s", pid, file), file));
+}
+
+static void
+find_process(struct tune *t, struct tune_server *s, const redisReply *info, const char *directory)
+{
+	long long pid = tune_info_number(info, "process_id");
+	struct redis_conf_setting unused;
+	const char *why;
+
+	(void)config_reply_file(info, s->file, sizeof(s->file));
+	if (shares_this_system(pid, directory, s->file))
+		s->pid = (pid_t)pid;
+	if (s->pid == 0)
+		why =
+		    "its process and its files are out of sight, as in a container or without root";
+	else if (s->file[0] == '\0')
+		why = "it has no configuration file";
+	else
+		why = redis_conf_find(s->file, "dir", NULL, &unused);
+	if (why == NULL)
+		return;
+	s->file[0] = '\0';
+	tune_leave(t, s->name, NULL, text_of("its settings cannot be saved: %s", why),
+	    text_of(
+	        "if it has a file, and has loaded every edit of it: «%s CONFIG REWRITE». That does not end this message",
+	        tune_server_cli(t, s)));
+}
+
+static const char *
+check_version(const redisReply *info)
+{
+	const char *version = tune_info_text(info, "redis_version");
+
+	return strverscmp(version, "6.2") < 0
+	           ? text_of("its version is %s, and tune needs 6.2 or later", version)
+	           : NULL;
+}
+
+static const char *
+identify(struct tune *t, struct tune_server *s)
+{
+	redisReply *info = conn_command(&s->conn, "INFO");
+	const char *why = tune_check_reply(&s->conn, info) ?: check_version(info);
+	const char *directory = NULL;
+	bool valkey = tune_info_text(info, "valkey_version")[0] != '\0';
+
+	s->product = valkey ? "valkey" : "redis";
+	if (why == NULL && tune_info_number(info, "loading") == 1)
+		why = "it is loading its data";
+	if (why == NULL)
+		why = tune_server_get(s, "dir", &directory);
+	if (why == NULL) {
+		markup_set_server(valkey ? MARKUP_VALKEY : MARKUP_REDIS, MARKUP_LOCAL);
+		s->before_7 = config_reply_accepts_duplicates(info);
+		find_process(t, s, info, directory ?: "");
+	}
+	freeReplyObject(info);
+	return why;
+}
+
+bool
+tune_server_open(struct tune *t, struct tune_server *s, const struct set_instance *in)
+{
+	const char *why;
+
+	*s = (struct tune_server){ .instance = in };
+	snprintf(s->name, sizeof(s->name), "Redis %s", svip_host_shown(&in->redis));
+	why = tune_connect(&s->conn, set_redis_auth(t->set, in), &in->redis) ?: identify(t, s);
+	if (why != NULL)
+		tune_leave(t, s->name, NULL, why,
+		    "make sure that it runs, and that the login in svipd.conf has +info +config|get +config|set; " TUNE_AGAIN);
+	return why == NULL;
+}

@@ -1,0 +1,58 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Runs `svipctl tune` on a host of a cluster in namespaces. Each host gets an /etc of its own, and
+sees no systemd, so that the command cannot change this machine."""
+
+import json
+import shlex
+import subprocess
+from pathlib import Path
+
+from cluster import Cluster, program
+
+
+def own_etc(c: Cluster, name: str) -> Path:
+    """The directory that receives all that is written to /etc on that host."""
+    return c.dir / f"etc-{name}"
+
+
+def isolate(c: Cluster, name: str, script: str) -> list[str]:
+    """The command line that runs a script there. `ip netns exec` gives it its own mounts."""
+    upper, work = own_etc(c, name), c.dir / f"etc-work-{name}"
+    for directory in upper, work:
+        directory.mkdir(exist_ok=True)
+    mounts = (f"mount -t overlay -o lowerdir=/etc,upperdir={upper},workdir={work} overlay /etc\n"
+              "[ ! -d /run/systemd ] || mount -t tmpfs none /run/systemd\n")
+    return ["ip", "netns", "exec", c.hosts[name].ns, "bash", "-ec", mounts + script]
+
+
+def format_tune(c: Cluster, name: str, *args: str) -> str:
+    """Without svipd, the command is given the host's configuration, which is written if needed."""
+    host = c.hosts[name]
+    if not (host.dir / "svipd.conf").exists():
+        c.write_config(name)
+    file = [] if c.running(name) else ["-f", str(host.dir / "svipd.conf")]
+    return shlex.join([program("svipctl"), "-s", host.socket, "tune", *file, *args])
+
+
+def run_tune(c: Cluster, name: str, *args: str, before: str = "") -> subprocess.CompletedProcess:
+    """`before` is the text in front of the command: other commands, or one that starts it."""
+    return subprocess.run(isolate(c, name, before + format_tune(c, name, *args)), text=True,
+                          stdin=subprocess.DEVNULL, capture_output=True, timeout=120)
+
+
+def tune(c: Cluster, name: str, *args: str, before: str = "") -> dict:
+    """Returns the result in JSON. Without --dry-run, the changes are made."""
+    consent = [] if "--dry-run" in args else ["--yes"]
+    done = run_tune(c, name, "-j", *consent, *args, before=before)
+    assert done.returncode in (0, 3) and not done.stderr, done
+    result = json.loads(done.stdout)
+    assert result["tuned"] == (done.returncode == 0), done
+    return result
+
+
+def list_changed(result: dict) -> set[str]:
+    return {change["setting"] for change in result["changes"]}
+
+
+def list_left(result: dict) -> dict[str | None, str]:
+    return {row["setting"]: row["detail"] for row in result["left"]}
