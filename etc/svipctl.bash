@@ -33,6 +33,7 @@ _svip_offer()
 		compgen -f -- "$cur"
 		;;
 	DIRECTORY) compgen -d -- "$cur" ;;
+	DEV) (cd /sys/class/net 2>/dev/null && compgen -d -- "$cur") ;;
 	MODE) compgen -W "auto nftables required lifetime" -- "$cur" ;;
 	# svipctl would take a name that begins with "-" for an option.
 	NAME) compgen -W "$(_svip_known "$program" vip "$@" | grep -v ^-)" -- "$cur" ;;
