@@ -245,6 +245,17 @@ skip_name(const char *text, const char *name)
 	return strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : text;
 }
 
+/* A new holder sends its first probe within a second, and then has to report any answer. */
+static bool
+awaits_conflict_probe(const struct report *r, int instance)
+{
+	enum { FIRST_RESULT_MS = 1500 };
+	const struct clients *about = &r->slot[instance].clients;
+
+	return about->holder != core_holder(r->core, instance, r->now) ||
+	       r->now - about->holder_since < FIRST_RESULT_MS;
+}
+
 static char *
 refuse_for_conflict(const char *name, const struct slot_conflict *conflict)
 {
@@ -282,6 +293,10 @@ contradiction(const char *name)
 		if (c != NULL)
 			return verdict(
 			    name, false, false, c->code, skip_name(c->text, name), c->next);
+		if (awaits_conflict_probe(r, i))
+			return verdict(name, false, true, CODE_MEASURING,
+			    "the holder is checking that no other machine answers for the VIP",
+			    "try again");
 		if (many || r->set->n_nodes == 1)
 			break;
 		why = readiness_report_unmeasured(r, i);

@@ -357,6 +357,8 @@ client_probe_tick(void)
 		struct clients *about = &d->slot[i].clients;
 		int holder = core_holder(&d->core, i, now);
 
+		if (about->next == 0 || about->holder != holder)
+			about->holder_since = now;
 		/* Discard the earlier results if the holder has changed, or nothing renews them. */
 		if (about->next != 0 && about->holder == holder && d->set->client_check)
 			continue;

@@ -72,8 +72,9 @@ struct clients {
 	struct clients_found own, peer[SVIP_NODES_MAX];
 	/* The index of the node that holds the VIP, to which the results apply; -1 if none does. */
 	int8_t holder;
-	bool lost;           /* the last history entry says that clients are not served */
-	uint16_t proxy_port; /* where a proxy has answered this node's PING; 0: nowhere */
+	svip_ms holder_since; /* when this node has learnt of that holder */
+	bool lost;            /* the last history entry says that clients are not served */
+	uint16_t proxy_port;  /* where a proxy has answered this node's PING; 0: nowhere */
 	/* The time of the next probe. */
 	svip_ms next;
 };

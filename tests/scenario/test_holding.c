@@ -99,6 +99,18 @@ STORY(wait_ready_fails_on_every_host_while_a_foreign_host_answers_for_the_vip)
 	hands_off();
 }
 
+STORY(wait_ready_awaits_the_first_conflict_probe_of_a_new_holder)
+{
+	start(.manual = true);
+	stop_svipd(A);
+	SAYS(svipctl_wait_ready(B, 4000), "no-holder");
+	start_svipd(A);
+	expect(5000, "host.A takes the VIP");
+	run(200);
+	SAYS(svipctl(B, "ready " MASTER_NAME " progress"), "no other machine answers for the VIP");
+	SAYS(svipctl_wait_ready(B, 6000), "\"ready\":true");
+}
+
 STORY(a_reload_disturbs_nothing)
 {
 	start();

@@ -43,16 +43,20 @@ def test_a_stranger_with_the_addresses_is_seen_counted_shown_and_answered(make_c
 
 
 @pytest.mark.ci
-@pytest.mark.parametrize("vip", [VIP, VIP6])
-def test_wait_ready_fails_on_every_host_from_the_first_start_until_the_stranger_has_gone(make_cluster, vip):
-    c = make_cluster(extra=["stranger"], instances=BOTH, start=False, probe=False)
+@pytest.mark.parametrize("vip, check", [(VIP, "on"), (VIP6, "off")])
+def test_wait_ready_fails_on_every_host_from_the_first_start_until_the_stranger_has_gone(make_cluster, vip, check):
+    c = make_cluster(extra=["stranger"], instances=BOTH, start=False, probe=False, settings={"client-check": check})
     c.start(svipd=False)
     c.observer.excuse("stranger", vip, "a stranger")
     c.add_vip("stranger", vip)
-    for name in c.nodes:
+    for name in "h2", "h3":
         c.start_svipd(name)
+    eventually(lambda: all(c.instance(name)["failover"]["checked_ms"] is not None for name in ("h2", "h3")),
+               "the standbys lack nothing but a holder", patience=60)
     with ThreadPoolExecutor() as pool:
-        for done in pool.map(lambda name: c.svipctl(name, "wait-ready", "15", timeout=40), c.nodes):
+        waits = pool.map(lambda name: c.svipctl(name, "wait-ready", "15", timeout=40), c.nodes)
+        c.start_svipd("h1")
+        for done in waits:
             assert done.returncode == 1, done
             assert f"{c.hosts['stranger'].mac}, answers for {vip}" in " ".join(done.stdout.split()), done
     c.delete_vip("stranger", vip)
