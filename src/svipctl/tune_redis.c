@@ -200,11 +200,15 @@ may_change(struct tune *t, struct tune_server *s, const struct setting *x, bool 
 }
 
 static const char *
-change_setting(struct tune_server *s, const struct setting *x, const char *value)
+change_setting(
+    const struct tune *t, struct tune_server *s, const struct setting *x, const char *value)
 {
 	const char *why = x->must_set ? tune_server_set(s, x->name, value) : NULL;
 
 	if (why == NULL && x->key == SETUP_APPENDONLY) {
+		if (!t->given->json)
+			printf("wait  %s writes its append-only file\n", s->name);
+		fflush(stdout);
 		why = tune_aof_wait(s);
 		/* Otherwise the next failover would save the setting without a complete file. */
 		if (why != NULL && x->must_set && tune_server_set(s, x->name, "no") != NULL)
@@ -226,7 +230,7 @@ tune_setting(struct tune *t, struct tune_server *s, enum setup_key key, bool res
 	if (tune_begin(t, &(struct tune_change){ x.must_set ? s->name : s->file, x.name,
 	                      recommendation_format(&x.rule, x.must_set ? x.running : x.saved),
 	                      value, x.rule.effect, x.rule.price }))
-		why = change_setting(s, &x, value);
+		why = change_setting(t, s, &x, value);
 	(void)tune_end(t, why, "correct that; " TUNE_AGAIN);
 }
 

@@ -136,13 +136,21 @@ is_same_file(const char *a, const char *b)
 	       one.st_ino == other.st_ino;
 }
 
-/* In a container, Redis has another number for its process, and other files at the same paths. */
+/*
+ * In a container, Redis has another number for its process, and other files at the same paths.
+ * `directory` is NULL if Redis refuses to name it.
+ */
 static bool
 shares_this_system(long long pid, const char *directory, const char *file)
 {
-	return is_same_file(text_of("/proc/%lld/ns/net", pid), "/proc/self/ns/net") &&
-	       is_same_file(text_of("/proc/%lld/cwd", pid), directory) &&
-	       (file[0] == '\0' || is_same_file(text_of("/proc/%lld/root%s", pid, file), file));
+	if (!is_same_file(text_of("/proc/%lld/ns/net", pid), "/proc/self/ns/net"))
+		return false;
+	if (file[0] != '\0' && !is_same_file(text_of("/proc/%lld/root%s", pid, file), file))
+		return false;
+	if (directory != NULL)
+		return is_same_file(text_of("/proc/%lld/cwd", pid), directory);
+	return strstr(tune_file_find_line(text_of("/proc/%lld/comm", pid), "") ?: "", "-server") !=
+	       NULL;
 }
 
 static void
@@ -186,18 +194,17 @@ identify(struct tune *t, struct tune_server *s)
 {
 	redisReply *info = conn_command(&s->conn, "INFO");
 	const char *why = tune_check_reply(&s->conn, info) ?: check_version(info);
-	const char *directory = NULL;
+	const char *directory;
 	bool valkey = tune_info_text(info, "valkey_version")[0] != '\0';
 
 	s->product = valkey ? "valkey" : "redis";
 	if (why == NULL && tune_info_number(info, "loading") == 1)
 		why = "it is loading its data";
-	if (why == NULL)
-		why = tune_server_get(s, "dir", &directory);
 	if (why == NULL) {
+		(void)tune_server_get(s, "dir", &directory);
 		markup_set_server(valkey ? MARKUP_VALKEY : MARKUP_REDIS, MARKUP_LOCAL);
 		s->before_7 = config_reply_accepts_duplicates(info);
-		find_process(t, s, info, directory ?: "");
+		find_process(t, s, info, directory);
 	}
 	freeReplyObject(info);
 	return why;

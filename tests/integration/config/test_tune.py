@@ -284,6 +284,10 @@ def test_with_tls_and_an_acl_user_it_does_what_that_user_may(make_cluster):
     result = tune(c, "h3")
     assert "NOPERM" in list_left(result)["appendonly"] and conf(c, "h3").read_text() == text
     assert "failover-timeout" in list_changed(result)
+    call(c, "h1", "ACL", "SETUSER", "svipd", "-config")
+    result = tune(c, "h1", "--dry-run")
+    assert "NOPERM" in list_left(result)["bind"]
+    assert ("Package-Blacklist" in list_changed(result)) == Path("/etc/apt/apt.conf.d").exists()
     c.write_key("wrong", name="password")
     assert "WRONGPASS" in list_left(tune(c, "h1"))[None]
 
