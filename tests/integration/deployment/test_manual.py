@@ -10,7 +10,7 @@ import netns
 import pytest
 from cluster import REPO, SENTINEL_PORT, server
 from netns import eventually
-from procedures import PREAMBLE, blocks_of
+from procedures import PREAMBLE, blocks_of, read_section
 from servers import recipes
 
 PASSWORD = "a-password-of-this-test"
@@ -118,6 +118,28 @@ def test_the_first_line_of_the_runbook_prepares_a_shell_on_a_host_without_svipd(
     product, redis_user, sentinel_user, refusal = done.stdout.strip().splitlines()
     assert product in ("redis", "valkey") and (redis_user, sentinel_user) == ("admin", "admin"), done
     assert done.returncode == 1 and refusal.startswith(f"{tmp_path}/redis-files.sh is missing")
+
+
+@pytest.mark.ci
+@pytest.mark.redis7
+@pytest.mark.auto_failover_off
+def test_the_runbook_gives_sentinels_user_what_a_failover_needs_and_no_more(make_cluster):
+    """The user begins with only what Sentinel needs for monitoring. The old master is promoted last."""
+    c = make_cluster(redis="user sentinel on >pw allchannels +ping +subscribe +role +publish +info +client|setname\n",
+                     sentinel="sentinel auth-user mymaster sentinel\nsentinel auth-pass mymaster pw\n")
+    assert "the old master's host when it is back" in read_section("The failover is overdue")
+    for name in c.nodes:
+        with netns.inside(c.hosts[name].ns):
+            done = run_in_bash(f"R={server('cli').removesuffix('-cli')}\n{blocks_of('The failover is overdue')[0]}")
+        assert (done.returncode, done.stdout, done.stderr) == (0, "OK\nOK\n", "")
+        saved = re.search("^user sentinel .*", (c.hosts[name].dir / "redis-6379.d/redis.conf").read_text(), re.M)[0].split()
+        assert "+config|rewrite" in saved and not {"+config", "+client"} & set(saved)
+    for name in "h2", "h1":
+        for command in ("wait-ready", "120"), ("handover", "--to", c.address(name)):
+            done = c.svipctl(name, *command, timeout=130)
+            assert done.returncode == 0, done
+        with c.redis(name) as r:
+            assert r.call("ACL", "LOG") == []
 
 
 def readme_step(number, directory):

@@ -148,7 +148,7 @@ def test_a_failover_is_pending_and_then_overdue(make_cluster, product):
     h2.reports("overdue.*SLAVEOF")
     assert "slaveof" in h2.type("$R-cli ACL LOG") + h3.type("$R-cli ACL LOG")
     for host in h2, h3:
-        host.type("$R-cli ACL SETUSER sentinel +slaveof", "OK")
+        host.follows("The failover is overdue", says="OK OK")
     h2.obeys()
     assert served(c) != "h1"
     h2.reports("auto-failover is paused")
@@ -160,7 +160,7 @@ def test_a_failover_is_pending_and_then_overdue(make_cluster, product):
     assert "old" in read_copy(h1, copy)
     eventually(lambda: call(c, "h1", "ROLE")[0] == "slave", "h1 is demoted, which disconnects its clients", patience=60)
     for host in h1, h2, h3:
-        host.type("$R-cli ACL SETUSER sentinel +slaveof", "OK")
+        host.follows("The failover is overdue", says="OK OK")
         host.enters("CONFIG REWRITE", "", REDIS_PASSWORD)
         for command in "ACL SETUSER svipd +@all", "SENTINEL FLUSHCONFIG":
             host.enters_at_sentinel(command, "", SENTINEL_PASSWORD)
