@@ -64,6 +64,7 @@ verdict "every command has its own help" "$(echo "$commands" | while read -r com
 	echo "$own" | grep -E '.{81}'
     done
     ./svipctl handover --help | grep -qe --all || echo "handover lacks --all"
+    ./svipctl handover --help | tr '\n' ' ' | grep -q 'can lose writes if' || echo "handover promises too much"
     ./svipctl status --help | grep -e --all)"
 verdict "svipctl(8) tells of every command" "$(echo "$commands" | while read -r command; do
 	grep -qE "^\.It Ic $command( |\$)" "$top/doc/svipctl.8" || echo "$command"
