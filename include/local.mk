@@ -3,5 +3,6 @@
 noinst_HEADERS += \
 	%D%/svip/core.h \
 	%D%/svip/heartbeat.h \
+	%D%/svip/ports.h \
 	%D%/svip/settings.h \
 	%D%/svip/types.h

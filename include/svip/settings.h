@@ -6,10 +6,12 @@
 #ifndef SVIP_SETTINGS_H
 #define SVIP_SETTINGS_H
 
+#include <svip/ports.h>
 #include <svip/types.h>
 
 enum {
 	SET_ARP_STEPS_MAX = 16, /* announcements in one burst */
+	SET_PORTS_MAX = 32,     /* entries of `ports` */
 	SET_PATH_MAX = 256,
 	SET_SECRET_MAX = 1024, /* bytes of a password's file, with a NUL */
 	SET_KEYS_MAX = 2,
@@ -103,6 +105,7 @@ struct set_instance {
 	 * for load balancers. 0: none.
 	 */
 	uint16_t fenced_port;
+	struct svip_ports ports; /* those that `ports` opens at the addresses, besides Redis' own */
 	/* The port of `client-check` in the vip block; 0: see set_client_port(). */
 	uint16_t client_port;
 	/* These four are the vip block's settings, or else the global ones. */

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "address.h"
+#include "exposure_check.h"
 #include "os/clock.h"
 #include "redis/probe.h"
 #include "redis/redis_server.h"
@@ -180,6 +181,10 @@ on_begin_next_check(struct ev_loop *loop, ev_timer *timer, int revents)
 		if (r->runs && (r->probe.conn == NULL || probe_idle(&r->probe)))
 			begin_next(r);
 	}
+	if (clock_ms() - began < LIMIT_MS)
+		exposure_check_step();
+	else
+		exposure_check_stop();
 	if (setup_check_runs())
 		clock_alarm(loop, &step, STEP_MS);
 }
@@ -191,7 +196,7 @@ setup_check_runs(void)
 		if (r->runs)
 			return true;
 	}
-	return false;
+	return exposure_check_runs();
 }
 
 void
@@ -207,7 +212,7 @@ setup_check_start(void)
 
 		memset(s->value, SETTING_UNKNOWN, sizeof(s->value));
 		s->config_file[0] = '\0';
-		s->answered = false;
+		s->answered = s->exposed = false;
 		s->modules = 0;
 		s->id = d->slot[i].conf->id;
 		n_results = i + 1;
@@ -222,6 +227,7 @@ setup_check_start(void)
 			.server = sentinel ? k - d->set->n_nodes : k,
 			.instance = -1 };
 	}
+	exposure_check_start();
 	began = clock_ms();
 	ev_init(&step, on_begin_next_check);
 	on_begin_next_check(d->loop, &step, 0);
@@ -231,6 +237,7 @@ void
 setup_check_stop(void)
 {
 	ev_timer_stop(context_get()->loop, &step);
+	exposure_check_stop();
 	for (struct reader *r = readers; r < readers + READERS; r++) {
 		probe_close(&r->probe);
 		r->runs = false;

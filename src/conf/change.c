@@ -258,6 +258,8 @@ take_addresses(struct settings *set, const struct settings *kept)
 		                          *in = change_find(set, was->id);
 
 		instance[i] = in != NULL && change_same_addresses(in, was) ? *in : *was;
+		if (in != NULL) /* a stored configuration lacks the ports */
+			instance[i].ports = in->ports;
 	}
 	settings_instances(instance, address, instance, kept->n_instances);
 	conf_instances_free(set);

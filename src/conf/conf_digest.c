@@ -70,6 +70,9 @@ value_text(const struct conf_key *key, const void *from, int i, enum conf_part p
 		           : "";
 	if (key->judge == conf_route)
 		return i < in->n_routes ? route_text(&in->route[i]) : "";
+	/* Never store `ports`, so that svipd 1 can read the stored files after a downgrade. */
+	if (key->judge == conf_open_port)
+		return "";
 	if (key->judge == conf_step)
 		return i < arp->n_steps ? text_of("%" PRId64 "ms", arp->step_ms[i]) : "";
 	if (i > 0)

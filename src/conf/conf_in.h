@@ -244,6 +244,7 @@ conf_judge conf_duration, conf_expedite, conf_refresh; /* svip_ms; expedite: 0 i
 /* int; conf_drift stores ppm, and conf_word the index in key->words */
 conf_judge conf_number, conf_drift, conf_word;
 conf_judge conf_port;                              /* uint16_t */
+conf_judge conf_open_port;                         /* struct svip_ports */
 conf_judge conf_switch, conf_client_check;         /* bool: odd indexes in key->words are true */
 conf_judge conf_name, conf_login;                  /* char[SVIP_NAME_MAX] */
 conf_judge conf_path, conf_directory, conf_script; /* char[SET_PATH_MAX] */

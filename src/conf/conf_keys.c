@@ -143,6 +143,8 @@ static const struct conf_key keys[] = {
 	{ "address", CONF_VIP, conf_address, .list = SVIP_ADDRESSES_MAX,
 	    .example = " address = { \"10.0.0.50\" }", .part = CONF_SAFETY },
 	{ "fenced-port", CONF_VIP, conf_port, .to = VIP(fenced_port), NULL, 1, UINT16_MAX },
+	{ "ports", CONF_VIP, conf_open_port, .to = VIP(ports), NULL, 1, UINT16_MAX,
+	    .list = SET_PORTS_MAX, .part = CONF_OWN },
 	{ "route", CONF_VIP, conf_route, .list = SVIP_ROUTES_MAX },
 	/*
 	 * The default times of gratuitous ARP span more than a second, because a neighbour's kernel

@@ -170,6 +170,21 @@ conf_port(struct conf_loader *l, const struct conf_value *v, void *to)
 	return why;
 }
 
+const char *
+conf_open_port(struct conf_loader *l, const struct conf_value *v, void *to)
+{
+	struct svip_ports *ports = to;
+	uint16_t port = 0;
+
+	if (strcasecmp(v->text, "all") == 0)
+		*ports = (struct svip_ports){ .all = true };
+	else if (conf_port(l, v, &port) == NULL)
+		svip_ports_add(ports, port);
+	else
+		return "is neither a port from 1 to 65535 nor all: write a list, such as { 22, 8080 }";
+	return NULL;
+}
+
 /* Returns the value's index among the key's keywords, or -1. */
 static int
 find_word(const struct conf_value *v)

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "channel_listen.h"
+#include "closed_ports.h"
 #include "os/clock.h"
 #include "os/crypto.h"
 
@@ -203,6 +204,7 @@ ipc_client_report(const char *name)
 		.sentinel = snapshot->sentinel,
 		.listener = channel_listen_counters(),
 		.past = past,
+		.find_closed_ports = closed_ports_find,
 		.now = now,
 		.wall_ms = clock_wall_us() / 1000,
 		.name = name };

@@ -292,6 +292,23 @@ put_move(json_t *j, const char *key, const struct report *r, json_t *move)
 	put(j, key, move);
 }
 
+/* Returns the ports that are open while this node holds the VIP, "all", or null in a dry run. */
+static json_t *
+open_ports(const struct report *r, int instance)
+{
+	const struct svip_ports *open = &r->slot[instance].ports.open;
+	json_t *list;
+
+	if (r->set->observe)
+		return json_null();
+	if (!r->slot[instance].snapshot.closes_ports)
+		return json_string("all");
+	list = json_array();
+	for (int i = 0; i < open->n; i++)
+		json_array_append_new(list, json_integer(open->port[i]));
+	return list;
+}
+
 static json_t *
 instance_json(const struct report *r, int instance, int who)
 {
@@ -305,6 +322,7 @@ instance_json(const struct report *r, int instance, int who)
 		json_array_append_new(
 		    addresses, report_string(svip_addr_text(&conf->address[k], true, prefixed)));
 	put(j, "addresses", addresses);
+	put(j, "ports", open_ports(r, instance));
 	put_text(j, "interface", conf->interface);
 	put_bool(j, "link", in->link_up);
 	put_text(j, "error", refused ? strerror(in->error) : NULL);

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "causes.h"
+#include "exposure.h"
 #include "recommended.h"
 #include "routes.h"
 #include "util/route.h"
@@ -617,6 +618,7 @@ check_json(const struct report *report, const struct check_file *file, json_t *d
 	put_channel(&t, report, diff);
 	put_config_file(&t, report, file);
 	put_causes(&t, report);
+	exposure_each(report, add_note, &t);
 	recommended_each(report, add_note, &t);
 	answer = json_pack("{s:b, s:I, s:s, s:o, s:o, s:o, s:i, s:b}", "running",
 	    s->running || diff_runs || report->snapshot->setup_runs ||

@@ -28,6 +28,8 @@ struct report {
 	const struct sentinel_status *sentinel;         /* set->n_sentinels elements */
 	const struct channel_listen_counters *listener; /* counters of inbound peer connections */
 	struct report_past (*past)(const char *name);   /* may be NULL */
+	/* Adds the closed ports that have connections (control/closed_ports.h); may be NULL. */
+	void (*find_closed_ports)(const struct report *, int instance, struct svip_ports *);
 	int held[SVIP_NODES_MAX]; /* the number of VIPs that each node holds */
 	svip_ms now;
 	int64_t wall_ms;  /* the wall clock at `now`, in ms since 1970 */

@@ -62,6 +62,9 @@ static struct {
 	bool resets;      /* set by fence_resets() */
 	bool balancing;   /* the tables that are being made have the rules for load balancers */
 	bool balanced;    /* the tables that were made last have those rules */
+	bool closing;     /* the tables that are being made close ports */
+	bool closed;      /* the tables that were made last do */
+	bool delays;      /* set by fence_delay_refusals() */
 	bool again;       /* make_tables() was called while the worker was busy */
 	svip_ms made;     /* when the last attempt to make the tables ended */
 	int failure;      /* that attempt's result; -ENOENT: an instance is not in the tables yet */
@@ -142,6 +145,16 @@ any_port(void)
 	return false;
 }
 
+static bool
+any_closed_port(void)
+{
+	for (int i = 0; i < f.top; i++) {
+		if (entries[i].used && entries[i].open_ports != NULL && !entries[i].open_ports->all)
+			return true;
+	}
+	return false;
+}
+
 static int
 commit(void *arg)
 {
@@ -171,6 +184,7 @@ have_made(int rc)
 		(void)fence_tables_remove_one(&f.make, NFT_NETDEV, f.name);
 	f.translated = f.translating;
 	f.balanced = f.balancing;
+	f.closed = f.closing;
 	f.batch.egress = f.grade != FENCE_PLAIN;
 	f.packets = f.grade == FENCE_BY_PACKET;
 	f.batch.arp = !f.packets;
@@ -200,21 +214,34 @@ make_on(int rc)
 		.translated = f.translating,
 		.ports = f.balancing && any_port(),
 		.resets = f.balancing && f.resets,
+		.delays = f.delays,
 		.table = crypto_id64(f.name) };
 
 	while (rc != 0 && rc != -EPERM) {
+		/* The closed ports must not make the fence itself settle for a smaller variant. */
+		if (rc == -EMSGSIZE && f.closing) {
+			f.closing = false;
+			f.way = -1;
+		}
+		tables.closes = f.closing;
 		/* Not earlier: a transaction that has just ended may have an older lease. */
 		tables.step = fence_packet_steps(clock_kernel_span(f.lease_ms));
 		f.way = fence_tables_put(nft_socket_begin(&f.make, f.name), &tables, f.way + 1,
 		    f.packets ? FENCE_BY_PACKET : FENCE_EGRESS, &f.grade);
+		if (f.way == -1 && f.closing) { /* the kernel may lack nft_reject */
+			f.closing = false;
+			continue;
+		}
 		if (f.way == -1 && f.balancing) { /* the kernel may lack nft_nat or nft_reject */
 			tables.ports = tables.resets = f.balancing = false;
+			f.closing = any_closed_port();
 			continue;
 		}
 		if (f.way == -1 && !f.translating)
 			break;
 		if (f.way == -1) { /* the kernel may lack nft_ct or nft_reject */
 			tables.translated = f.translating = false;
+			f.closing = any_closed_port();
 			continue;
 		}
 		if (f.aside == NULL)
@@ -237,6 +264,7 @@ make_tables(void)
 	f.way = -1;
 	f.translating = sysctl_tracks_connections();
 	f.balancing = f.resets || any_port();
+	f.closing = any_closed_port();
 	return make_on(-EOPNOTSUPP);
 }
 
@@ -281,6 +309,32 @@ bool
 fence_balanced(void)
 {
 	return f.loop != NULL && f.balanced;
+}
+
+void
+fence_open_ports(int instance, const struct svip_ports *ports)
+{
+	entries[instance].open_ports = ports;
+}
+
+void
+fence_delay_refusals(bool on)
+{
+	f.delays = on;
+}
+
+bool
+fence_closes_ports(void)
+{
+	return f.loop != NULL && f.closed;
+}
+
+bool
+fence_refuses_port(int instance, uint16_t port)
+{
+	const struct svip_ports *open = entries[instance].open_ports;
+
+	return fence_closes_ports() && open != NULL && !svip_ports_has(open, port);
 }
 
 /* ---- what other programs do ---- */

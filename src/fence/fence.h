@@ -13,6 +13,7 @@
 #ifndef FENCE_FENCE_H
 #define FENCE_FENCE_H
 
+#include <svip/ports.h>
 #include <svip/types.h>
 
 struct ev_loop;
@@ -90,6 +91,19 @@ bool fence_translated(void);
 void fence_port(int instance, uint16_t port, uint16_t to);
 void fence_resets(bool on);
 bool fence_balanced(void);
+
+/*
+ * With the next fence_make(), the instance's addresses refuse new TCP connections except at these
+ * ports, which are not copied. While fence_delay_refusals() is on, such attempts get no answer
+ * instead, so that a client at a port that is about to be opened tries again.
+ *
+ * If the kernel refuses these rules, the tables are created without them, and fence_closes_ports()
+ * returns false.
+ */
+void fence_open_ports(int instance, const struct svip_ports *);
+void fence_delay_refusals(bool on);
+bool fence_closes_ports(void);
+bool fence_refuses_port(int instance, uint16_t port);
 
 /*
  * fence_open() allows an instance's traffic until `until`, or a little less (clock_kernel_span()).

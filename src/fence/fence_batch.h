@@ -8,6 +8,8 @@
 #ifndef FENCE_FENCE_BATCH_H
 #define FENCE_FENCE_BATCH_H
 
+#include <svip/ports.h>
+
 #include "nft_socket.h"
 
 /* The addresses of one instance. */
@@ -16,8 +18,9 @@ struct fence_instance {
 	const char *interface; /* owned by the caller, like the addresses */
 	const struct svip_addr *addr;
 	int n;
-	uint16_t port, port_to; /* set by fence_port() */
-	svip_ms until;          /* the end of the hold, as last requested */
+	uint16_t port, port_to;              /* set by fence_port() */
+	const struct svip_ports *open_ports; /* set by fence_open_ports(); NULL: all */
+	svip_ms until;                       /* the end of the hold, as last requested */
 	/*
 	 * With updates by packets: the addresses are certainly allowed until then, unless the
 	 * kernel's clock is slewed.

@@ -12,6 +12,7 @@
 
 #include "net/ifcache.h"
 #include "wire/nft_fence.h"
+#include "wire/nft_ports.h"
 
 /*
  * Returns the index of the instance's interface. Returns 0 if the interface does not exist, so that
@@ -79,6 +80,20 @@ put_resets(struct nft_batch *b, const struct fence_tables *f)
 }
 
 static void
+put_closed_ports(struct nft_batch *b, const struct fence_tables *f)
+{
+	static const struct svip_ports all = { .all = true };
+	struct nft_ports ports[SVIP_INSTANCES_MAX];
+	int n = 0;
+
+	for (const struct fence_instance *s = f->inst; s < f->inst + f->top; s++) {
+		if (s->used)
+			ports[n++] = (struct nft_ports){ s->addr, s->n, s->open_ports ?: &all };
+	}
+	nft_ports_put(b, ports, n, f->delays);
+}
+
+static void
 put_table(struct nft_batch *b, enum nft_table t, const struct fence_tables *f,
     enum fence_grade grade, bool anew)
 {
@@ -110,6 +125,8 @@ put_table(struct nft_batch *b, enum nft_table t, const struct fence_tables *f,
 		put_ports(b, f);
 	if (t == NFT_INET && f->resets)
 		put_resets(b, f);
+	if (t == NFT_INET && f->closes)
+		put_closed_ports(b, f);
 	if (t != NFT_ARP && grade == FENCE_BY_PACKET)
 		fence_cmd_rules(b, f->table, f->step);
 }

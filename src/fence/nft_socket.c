@@ -156,7 +156,7 @@ int
 nft_socket_fenced(struct nft_socket *t, enum nft_table table, const char *name, int family,
     void (*each)(void *ctx, const struct nft_info *), void *ctx)
 {
-	nft_ask_fenced(question(t, table, name), family);
+	nft_ask_set(question(t, table, name), NFT_VIPS, family);
 	return tell(t, each, ctx);
 }
 
@@ -179,6 +179,12 @@ nft_socket_print(struct nft_socket *t, const char *name, uint64_t *print)
 			if (nft_has_family(table, family))
 				rc = nft_socket_fenced(
 				    t, table, name, family, add_fingerprint, print);
+		}
+	}
+	for (enum nft_set s = NFT_PORTS; s <= NFT_ALL_PORTS; s++) {
+		for (int family = 4; family <= 6 && rc == 0; family += 2) {
+			nft_ask_set(question(t, NFT_INET, name), s, family);
+			rc = tell(t, add_fingerprint, print);
 		}
 	}
 	return rc;

@@ -17,6 +17,7 @@
 #include "failover/failover.h"
 #include "history/loss_watch.h"
 #include "notify.h"
+#include "open_ports.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "priority/steering.h"
@@ -105,6 +106,7 @@ on_role(int instance, svip_ms asked, bool master, enum reply_fault fault, enum c
 	    asked - s->redis.asked[FACT_AOF] >
 	        (s->redis.aof == AOF_OFF ? AOF_OFF_VALID_MS : AOF_ON_VALID_MS))
 		redis_server_refresh_aof(context_get()->redis, instance);
+	open_ports_note_role(instance);
 	restart_check_answered(instance, asked, fault);
 	if (fault == REPLY_FINE && !restart_check_role(instance, master)) {
 		events_post(.kind = EV_ROLE, .instance = instance, .asked = asked, .error = EAGAIN);
@@ -221,7 +223,8 @@ redis_events_open(void)
 		.ended = on_client_kill_reply,
 		.demoted = on_demoted,
 		.refused = on_refusal,
-		.aof = on_aof };
+		.aof = on_aof,
+		.other_port = open_ports_note_port };
 	const struct context *d = context_get();
 
 	return redis_server_init(d->loop, d->set, &owner);

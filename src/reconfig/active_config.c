@@ -31,6 +31,7 @@
 #include "node/heartbeat_events.h"
 #include "node/heartbeat_send.h"
 #include "node/movers.h"
+#include "node/open_ports.h"
 #include "node/redis_events.h"
 #include "node/sentinel_events.h"
 #include "node/track.h"
@@ -94,6 +95,7 @@ active_config_add(int instance, const struct set_instance *conf)
 	set_resets(d, instance);
 	vip_routes(instance, conf->route, conf->n_routes);
 	set_fence(d, instance);
+	open_ports_add(instance);
 	endpoints_follow();
 	announcer_add(instance, slot->name);
 	sentinel_add(d->sentinels, instance, conf->name);
@@ -140,6 +142,7 @@ take_away(struct context *d, int instance)
 	redis_server_remove(d->redis, instance);
 	announcer_stop(instance);
 	conflict_stop(instance);
+	open_ports_remove(instance);
 	vip_remove(instance);
 	core_remove(&d->core, instance);
 	master_clear(instance); /* of what those failures have left */
@@ -266,6 +269,7 @@ active_config_put(struct settings *new)
 		master_of(s)->loss = kept[i].loss;
 	}
 	free(kept);
+	open_ports_follow();
 	rc = fence_make();
 	if (rc != 0)
 		log_error("nftables: %s; the rules are unchanged", strerror(-rc));

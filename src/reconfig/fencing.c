@@ -10,6 +10,7 @@
 
 #include "conf/conf.h"
 #include "fence/fence.h"
+#include "node/open_ports.h"
 #include "os/log.h"
 #include "runtime/context.h"
 #include "util/text.h"
@@ -48,6 +49,7 @@ fencing_start(const struct settings *before, const char **why)
 	if (set->observe || !(wants_filter(before) || wants_filter(set) || wants_filter(file)))
 		return true;
 	fence_lease(set->lease_ms);
+	open_ports_follow();
 	rc = vip_fence(set->cluster, must);
 	if (rc == 0)
 		fence_aside();

@@ -20,6 +20,7 @@
 #include "mover_status.h"
 #include "net/conn_error.h"
 #include "os/log.h"
+#include "port_status.h"
 #include "priority/max_loss_status.h"
 #include "protect/protect.h"
 #include "readiness/member_list.h"
@@ -176,6 +177,8 @@ struct slot_snapshot {
 	/* The errno and the index of a route that cannot be added (vip_route_error()). */
 	int route_error, route;
 	struct vip_network network;
+	bool closes_ports; /* the kernel has rules that close ports while the VIP is held */
+	struct svip_ports closed_ports; /* as translated_closed_ports() */
 	/* The interface's arp_ignore if that suppresses ARP replies for a VIP, and otherwise 0. */
 	int deaf;
 	bool auto_failover_paused; /* by an operator, for all instances */
@@ -273,6 +276,7 @@ struct slot {
 	/* The running handover or else the last one; NULL if there has been none. */
 	const struct handover *handover;
 	struct clients clients;
+	struct port_status ports;
 	struct slot_snapshot snapshot;
 	struct log_limit named_limit, conflict_limit, lost_limit, fault_limit;
 };

@@ -125,6 +125,7 @@ print_copy_step(const struct generate_found *f, const struct setup_files *files)
 static void
 print_steps(const struct generate_found *f, const struct setup_files *files)
 {
+	printf("\nIf a firewall protects Redis, it must cover the VIP, too.\n");
 	printf("\nIf keepalived or a script manages the VIP today, stop here, and begin with the\n"
 	       "dry run in MIGRATE.md. Otherwise paste these steps as root, one at a time.\n\n");
 	print_copy_step(f, files);

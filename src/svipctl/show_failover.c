@@ -39,7 +39,6 @@ show_failover(const struct out *o, const json_t *a)
 
 	if (show_failover_text(json_array_get(all, 0)) == NULL)
 		return;
-	fputc('\n', o->file);
 	json_array_foreach(all, i, in) {
 		const json_t *f = json_object_get(in, "failover");
 		bool good = field_is(f, "state", "ready"),

@@ -32,6 +32,7 @@ enum {
 	TIME_MAX_MS = 3000, /* time limit for closing an instance's connections */
 	LOG_EVERY_MS = 10000,
 	REFUSED_MS = 60000,
+	PORTS_MS = 5000, /* interval of listing the connections while a closed port has some */
 };
 
 enum due { NOT_DUE, DUE, ENDING };
@@ -42,7 +43,6 @@ static struct {
 	ev_timer timer;
 	/* When tables with NAT rules were last requested; the kernel may refuse them. */
 	svip_ms asked;
-	bool looked;
 	int raw[2]; /* for IPv4 and IPv6; -1: not open */
 	int fd;     /* netlink socket of the running dump; -1: none */
 	ev_io watch;
@@ -52,6 +52,7 @@ static struct {
 	bool done;
 	int error; /* -errno if the dump is incomplete */
 	int now, count;
+	svip_ms ports_due; /* when to list the connections for their ports; at first at once */
 	struct log_limit limit;
 } t = { .asked = SVIP_LONG_AGO, .raw = { -1, -1 }, .fd = -1, .count = -1 };
 
@@ -60,6 +61,8 @@ static struct {
 	svip_ms since;
 	/* The instance's connections: the most in any dump, and those in the current one. */
 	int n, left;
+	/* The closed ports that had connections in the last dump, and have in the current one. */
+	struct svip_ports closed, closed_now;
 } entries[SVIP_INSTANCES_MAX];
 
 static _Alignas(8) char answer_buf[READ_BYTES];
@@ -102,6 +105,8 @@ on_connection(void *ctx, const struct ct_info *c)
 		t.error = -c->error;
 	} else if (instance != -1 && vip_held(instance)) {
 		t.now++;
+		if (fence_refuses_port(instance, c->to_port))
+			svip_ports_add(&entries[instance].closed_now, c->to_port);
 	} else if (instance != -1 && entries[instance].due == ENDING) {
 		provoke(c);
 		entries[instance].left++;
@@ -130,6 +135,7 @@ on_start_dump(struct ev_loop *loop, ev_timer *w, int revents)
 	t.error = t.now = 0;
 	for (int i = 0; i < SVIP_INSTANCES_MAX; i++) {
 		entries[i].left = 0;
+		entries[i].closed_now = (struct svip_ports){ .n = 0 };
 		/* An instance released during a dump waits for the next. */
 		if (entries[i].due == DUE)
 			entries[i].due = ENDING;
@@ -170,6 +176,9 @@ end_list(void)
 			entries[i].due = NOT_DUE;
 			t.ended(i, entries[i].n, err, took);
 		}
+		entries[i].closed = entries[i].closed_now;
+		if (entries[i].closed.n > 0)
+			t.ports_due = min_ms(t.ports_due, now + PORTS_MS);
 		again |= entries[i].due != NOT_DUE;
 	}
 	if (again) {
@@ -225,22 +234,42 @@ translated_count(void)
 	return t.count;
 }
 
+void
+translated_check_ports(void)
+{
+	t.ports_due = 0;
+}
+
+struct svip_ports
+translated_closed_ports(int instance)
+{
+	const struct svip_ports *found = &entries[instance].closed;
+	struct svip_ports closed = { .n = 0 };
+
+	for (int i = 0; i < found->n; i++) {
+		if (fence_refuses_port(instance, found->port[i])) /* it may be open by now */
+			svip_ports_add(&closed, found->port[i]);
+	}
+	return closed;
+}
+
 /* ---- setup ---- */
 
 /*
  * Detects conntrack becoming active after svipd has started, as with Docker, and re-creates the
  * nftables tables with the NAT rules. It then lists the connections once, because the first listing
- * may load a kernel module, and that delay must not happen during a release.
+ * may load a kernel module, and that delay must not happen during a release. It lists them
+ * again for translated_check_ports().
  */
 static void
 on_check_conntrack(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	svip_ms now = clock_ms();
 
-	if (!vip_fenced() || (fence_translated() && t.looked))
+	if (!vip_fenced() || (fence_translated() && (now < t.ports_due || t.fd != -1)))
 		return;
 	if (fence_translated()) {
-		t.looked = true;
+		t.ports_due = SVIP_NEVER;
 		translated_look();
 	} else if (now - t.asked >= REFUSED_MS && sysctl_tracks_connections()) {
 		t.asked = now;

@@ -14,6 +14,7 @@
 #ifndef VIP_TRANSLATED_H
 #define VIP_TRANSLATED_H
 
+#include <svip/ports.h>
 #include <svip/types.h>
 
 struct ev_loop;
@@ -40,5 +41,13 @@ bool translated_idle(void);
  */
 void translated_look(void);
 int translated_count(void);
+
+/*
+ * translated_check_ports() starts to look for NAT connections to closed ports of held addresses,
+ * and goes on until there are none. Call it when the open ports have changed.
+ * translated_closed_ports() returns the ports at which the last look has found some.
+ */
+void translated_check_ports(void);
+struct svip_ports translated_closed_ports(int instance);
 
 #endif

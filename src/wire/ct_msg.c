@@ -64,6 +64,8 @@ read_connection(const struct nlattr *attr[NL_TYPES], struct ct_info *info)
 	       !is_over(attr[CTA_PROTOINFO]) &&
 	       read_address(nl_inside(attr[CTA_TUPLE_ORIG], CTA_TUPLE_IP), CTA_IP_V4_DST,
 	           CTA_IP_V6_DST, &info->to) &&
+	       read_port(nl_inside(attr[CTA_TUPLE_ORIG], CTA_TUPLE_PROTO), CTA_PROTO_DST_PORT,
+	           &info->to_port) &&
 	       read_address(ip, CTA_IP_V4_SRC, CTA_IP_V6_SRC, &info->server.addr) &&
 	       read_address(ip, CTA_IP_V4_DST, CTA_IP_V6_DST, &info->client.addr) &&
 	       info->client.addr.family == info->server.addr.family &&

@@ -29,6 +29,7 @@ struct ct_info {
 	int error; /* for CT_DONE, which ends a dump: 0 or a positive errno */
 	/* The rest is for CT_TRANSLATED, an open TCP connection that goes through DNAT. */
 	struct svip_addr to; /* the address that the client connected to */
+	uint16_t to_port;
 	/*
 	 * Both ends as the server sees them: after DNAT, and with the client perhaps masqueraded.
 	 */

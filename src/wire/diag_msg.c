@@ -118,6 +118,11 @@ read_message(const struct nlmsghdr *nlh, struct diag_info *info)
 		info->kind = DIAG_SOCKET;
 		info->socket = (struct diag_socket){ .family = m->idiag_family, .id = m->id };
 		(void)nl_get(attr[INET_DIAG_SKV6ONLY], &info->only6, sizeof(info->only6));
+		/* A listener's send queue is its backlog (tcp_diag_get_info()). */
+		info->owner =
+		    (struct diag_owner){ .uid = m->idiag_uid, .backlog = m->idiag_wqueue };
+		(void)nl_get(
+		    attr[INET_DIAG_CGROUP_ID], &info->owner.cgroup, sizeof(info->owner.cgroup));
 		return true;
 	case NLMSG_ERROR:
 	case NLMSG_DONE:

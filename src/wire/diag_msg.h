@@ -45,6 +45,18 @@ size_t diag_put_destroy(void *out, uint32_t seq, const struct diag_socket *);
 struct svip_addr diag_local(const struct diag_socket *);
 struct svip_addr diag_remote(const struct diag_socket *); /* likewise */
 
+/* What the listening sockets of one server have in common. */
+struct diag_owner {
+	uint64_t cgroup; /* 0 before Linux 5.8 */
+	uint32_t uid, backlog;
+};
+
+static inline bool
+diag_same_owner(const struct diag_owner *a, const struct diag_owner *b)
+{
+	return a->cgroup == b->cgroup && a->uid == b->uid && a->backlog == b->backlog;
+}
+
 enum diag_kind { DIAG_OTHER, DIAG_SOCKET, DIAG_END };
 
 struct diag_info {
@@ -53,6 +65,7 @@ struct diag_info {
 	int error;     /* DIAG_END, the last answer to a request: 0 or a positive errno */
 	uint8_t only6; /* not 0: a listener that takes no IPv4 (IPV6_V6ONLY) */
 	struct diag_socket socket;
+	struct diag_owner owner; /* of a listener */
 };
 
 /* Calls each() for every message. Returns false if the buffer is malformed. */

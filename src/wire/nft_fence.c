@@ -289,15 +289,6 @@ put_way(struct nft_batch *b, const char *chain, uint32_t hook)
 	}
 }
 
-/* Ends the rule by dropping the segment and answering it with a TCP reset. */
-static void
-reject(struct nft_batch *b)
-{
-	nftnl_expr_set_u32(
-	    nft_rule_add(b, "reject", 0), NFTNL_EXPR_REJECT_TYPE, NFT_REJECT_TCP_RST);
-	nft_rule_go_on(b);
-}
-
 /* Sets the connection's conntrack mark, to record that its client has been sent a reset. */
 static void
 mark_told(struct nft_batch *b)
@@ -374,12 +365,12 @@ nft_put_translated(struct nft_batch *b)
 	is_protocol(b, IPPROTO_TCP);
 	ct(b, NFT_CT_DIRECTION);
 	is(b, IP_CT_DIR_ORIGINAL);
-	reject(b);
+	nft_rule_reset(b);
 	nft_rule_begin(b, TRANSLATED);
 	is_protocol(b, IPPROTO_TCP);
 	ct(b, NFT_CT_MARK);
 	nft_rule_must_be(b, &mark, sizeof(mark));
-	reject(b);
+	nft_rule_reset(b);
 	nft_rule_begin(b, TRANSLATED);
 	is_protocol(b, IPPROTO_TCP);
 	mark_told(b);
@@ -459,7 +450,7 @@ nft_put_port(struct nft_batch *b, uint16_t port, const struct svip_addr *a, int 
 	is_protocol(b, IPPROTO_TCP);
 	nftnl_expr_set_u8(ct(b, NFT_CT_PROTO_DST), NFTNL_EXPR_CT_DIR, IP_CT_DIR_ORIGINAL);
 	nft_rule_must_be(b, &wire_port, sizeof(wire_port));
-	reject(b);
+	nft_rule_reset(b);
 }
 
 /*
@@ -477,13 +468,13 @@ nft_put_resets(struct nft_batch *b, const uint32_t *index, int n)
 	nft_rule_begin(b, "stale");
 	is_protocol(b, IPPROTO_TCP);
 	to_this_host(b);
-	reject(b);
+	nft_rule_reset(b);
 	for (int i = 0; i < n; i++) {
 		nft_rule_begin(b, "stale");
 		is_protocol(b, IPPROTO_TCP);
 		nft_rule_meta(b, NFT_META_IIF);
 		nft_rule_must_be(b, &index[i], sizeof(index[i]));
-		reject(b);
+		nft_rule_reset(b);
 	}
 	nft_put_chain(b, "stale-in", NF_INET_PRE_ROUTING, PRIORITY - 1, NULL);
 	for (int family = 4; family <= 6; family += 2) {

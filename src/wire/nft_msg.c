@@ -22,7 +22,9 @@ enum {
 	 */
 	TYPE_IPV4 = 7,
 	TYPE_IPV6 = 8,
+	TYPE_PORT = 13,
 	TYPE_MARK = 19,
+	TYPE_BITS = 6, /* of each part in the type of a concatenation */
 	/*
 	 * The user-data type under which an element stores its owner. libnftnl's udata.h does not
 	 * use this number.
@@ -36,6 +38,8 @@ nft_set_name(enum nft_set s, int family)
 	static const char *const names[][2] = {
 		[NFT_VIPS] = { "vips4", "vips6" },
 		[NFT_ALIVE] = { "alive4", "alive6" },
+		[NFT_PORTS] = { "ports4", "ports6" },
+		[NFT_ALL_PORTS] = { "all-ports4", "all-ports6" },
 	};
 
 	return names[s][family == 4 ? 0 : 1];
@@ -158,6 +162,15 @@ nft_put_sets(struct nft_batch *b)
 		put_set(b, NFT_TOKENS, TYPE_MARK, 4, true);
 }
 
+void
+nft_put_port_sets(struct nft_batch *b)
+{
+	put_set(b, nft_set_name(NFT_PORTS, 4), TYPE_IPV4 << TYPE_BITS | TYPE_PORT, 4 + 4, false);
+	put_set(b, nft_set_name(NFT_PORTS, 6), TYPE_IPV6 << TYPE_BITS | TYPE_PORT, 16 + 4, false);
+	put_set(b, nft_set_name(NFT_ALL_PORTS, 4), TYPE_IPV4, 4, false);
+	put_set(b, nft_set_name(NFT_ALL_PORTS, 6), TYPE_IPV6, 16, false);
+}
+
 /* ---- elements ---- */
 
 static void
@@ -208,6 +221,28 @@ put_elements(struct nft_batch *b, int what, uint16_t flags, enum nft_set s,
 		mnl_attr_nest_end(h, list);
 		nft_done(b, h);
 	}
+}
+
+void
+nft_keys_add(struct nft_keys *k, const void *key, size_t len)
+{
+	if (k->n == 0) {
+		k->message = elements(k->batch, NFT_MSG_NEWSETELEM, NLM_F_CREATE, k->set);
+		k->list = mnl_attr_nest_start(k->message, NFTA_SET_ELEM_LIST_ELEMENTS);
+	}
+	put_key(k->message, key, len, 0, 0);
+	if (++k->n == SVIP_ADDRESSES_MAX) /* as many as fit into one message */
+		nft_keys_end(k);
+}
+
+void
+nft_keys_end(struct nft_keys *k)
+{
+	if (k->n == 0)
+		return;
+	mnl_attr_nest_end(k->message, k->list);
+	nft_done(k->batch, k->message);
+	k->n = 0;
 }
 
 /* Empties the set, by a request to delete elements that lists none. */
@@ -266,9 +301,9 @@ nft_ask_left(struct nft_batch *b, const struct svip_addr *a)
 }
 
 void
-nft_ask_fenced(struct nft_batch *b, int family)
+nft_ask_set(struct nft_batch *b, enum nft_set s, int family)
 {
-	nft_done(b, elements(b, NFT_MSG_GETSETELEM, NLM_F_DUMP, nft_set_name(NFT_VIPS, family)));
+	nft_done(b, elements(b, NFT_MSG_GETSETELEM, NLM_F_DUMP, nft_set_name(s, family)));
 }
 
 /* ---- what comes back ---- */

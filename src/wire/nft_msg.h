@@ -16,6 +16,7 @@ enum {
 /* Address families of tables (NFPROTO_*), and an order of them for loops. */
 enum nft_table { NFT_INET, NFT_ARP, NFT_NETDEV, NFT_TABLES };
 
+struct nlattr;
 struct nlmsghdr;
 struct nftnl_rule;
 
@@ -55,12 +56,33 @@ void nft_put_table(struct nft_batch *, const char *comment);
  */
 void nft_put_sets(struct nft_batch *);
 
+/* Creates the sets NFT_PORTS and NFT_ALL_PORTS. For NFT_INET. */
+void nft_put_port_sets(struct nft_batch *);
+
 /* ---- elements ---- */
 
-/* The sets of addresses: all virtual ones, and those whose traffic is currently allowed. */
-enum nft_set { NFT_VIPS, NFT_ALIVE };
+enum nft_set {
+	NFT_VIPS,      /* all virtual addresses */
+	NFT_ALIVE,     /* those whose traffic is currently allowed */
+	NFT_PORTS,     /* pairs of an address and a port that is open there */
+	NFT_ALL_PORTS, /* the addresses at which every port is open */
+};
 
 void nft_put_none(struct nft_batch *, enum nft_set);
+
+/*
+ * Adds any number of elements to a set, in few messages. Set the first two members, and add nothing
+ * else to the batch until nft_keys_end().
+ */
+struct nft_keys {
+	struct nft_batch *batch;
+	const char *set;
+	struct nlmsghdr *message;
+	struct nlattr *list;
+	int n; /* the elements in `message` */
+};
+void nft_keys_add(struct nft_keys *, const void *key, size_t len);
+void nft_keys_end(struct nft_keys *);
 
 /*
  * Adds addresses to the fenced set. `owner` identifies the svipd that fences them, or is 0. nft
@@ -96,8 +118,8 @@ void nft_ask(struct nft_batch *, char *buf, uint32_t seq, enum nft_table, const 
 /* Asks for how much longer this address is allowed. */
 void nft_ask_left(struct nft_batch *, const struct svip_addr *);
 
-/* Asks which addresses of this family are fenced. NFT_ANSWER follows the last one. */
-void nft_ask_fenced(struct nft_batch *, int family);
+/* Asks for a set's elements of this family. NFT_ANSWER follows the last one. */
+void nft_ask_set(struct nft_batch *, enum nft_set, int family);
 
 /* ---- for the files that write rules ---- */
 

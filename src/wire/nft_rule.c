@@ -118,6 +118,14 @@ nft_rule_jump(struct nft_batch *b, const char *chain)
 }
 
 void
+nft_rule_reset(struct nft_batch *b)
+{
+	nftnl_expr_set_u32(
+	    nft_rule_add(b, "reject", 0), NFTNL_EXPR_REJECT_TYPE, NFT_REJECT_TCP_RST);
+	nft_rule_go_on(b);
+}
+
+void
 nft_rule_dnat(struct nft_batch *b, const struct svip_addr *to, uint16_t port)
 {
 	const uint16_t wire_port = htons(port);
@@ -136,14 +144,29 @@ nft_rule_dnat(struct nft_batch *b, const struct svip_addr *to, uint16_t port)
 
 /* ---- expressions ---- */
 
-void
-nft_rule_payload(struct nft_batch *b, uint32_t base, uint32_t offset, uint32_t len)
+static void
+add_payload(struct nft_batch *b, uint32_t reg, uint32_t base, uint32_t offset, uint32_t len)
 {
-	struct nftnl_expr *e = nft_rule_add(b, "payload", NFTNL_EXPR_PAYLOAD_DREG);
+	struct nftnl_expr *e = nft_rule_add(b, "payload", 0);
 
+	nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_DREG, reg);
 	nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_BASE, base);
 	nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_OFFSET, offset);
 	nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_LEN, len);
+}
+
+void
+nft_rule_payload(struct nft_batch *b, uint32_t base, uint32_t offset, uint32_t len)
+{
+	add_payload(b, NFT_REG_1, base, offset, len);
+}
+
+/* Register 1 is another name for the first four registers of 32 bits. */
+void
+nft_rule_payload_after(
+    struct nft_batch *b, uint32_t loaded, uint32_t base, uint32_t offset, uint32_t len)
+{
+	add_payload(b, NFT_REG32_00 + loaded / NFT_REG32_SIZE, base, offset, len);
 }
 
 void

@@ -34,6 +34,9 @@ void nft_rule_end(struct nft_batch *, uint32_t verdict);
 void nft_rule_jump(struct nft_batch *, const char *chain);
 void nft_rule_go_on(struct nft_batch *);
 
+/* Ends the rule by dropping the segment and answering it with a TCP reset. */
+void nft_rule_reset(struct nft_batch *);
+
 /* Ends the rule with a DNAT to this address and port. */
 void nft_rule_dnat(struct nft_batch *, const struct svip_addr *to, uint16_t port);
 
@@ -43,6 +46,13 @@ void nft_rule_dnat(struct nft_batch *, const struct svip_addr *to, uint16_t port
  */
 void nft_rule_payload(struct nft_batch *, uint32_t base, uint32_t offset, uint32_t len);
 void nft_rule_meta(struct nft_batch *, uint32_t key);
+
+/*
+ * Like nft_rule_payload(), but keeps the `loaded` bytes that were loaded last, a multiple of 4. The
+ * two values form one key for nft_rule_must_be_in().
+ */
+void nft_rule_payload_after(
+    struct nft_batch *, uint32_t loaded, uint32_t base, uint32_t offset, uint32_t len);
 
 /*
  * nft_rule_load() loads a constant. nft_rule_set_mark() sets the packet's mark to the value that

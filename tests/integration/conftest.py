@@ -253,6 +253,8 @@ def make_cluster(request, namespaces):
         cluster = kind(**options)
         if not options.get("release") and not request.node.get_closest_marker("auto_failover_off"):
             cluster.settings.setdefault("auto-failover", '"on"')
+        if mark := request.node.get_closest_marker("ports"):
+            cluster.ports = mark.args[0]
         made.append(cluster)
         cluster.up()
         if probe:

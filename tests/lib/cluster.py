@@ -155,6 +155,7 @@ class Cluster:
                       for i, n in enumerate(names)}
         self.sentinels = list(sentinels or self.nodes)
         self.switch = self.prefix + "sw"
+        self.ports = None   # the value of `ports` in every vip block
         self.observer = None
         self.tls = None     # an ssl.SSLContext for redis()
         self.children = []  # probers, writers, pollers
@@ -387,7 +388,8 @@ class Cluster:
         text = "".join(f"{k} = {v}\n" for k, v in values.items() if v is not None)
         for i in self.instances if instances is None else instances:
             redis = f'\tredis = "{i.port}"\n' if i.port != 6379 else ""
-            text += f'\nvip "{i.name}" {{\n\tinterface = "eth0"\n\taddress = {quoted(i.vips)}\n{redis}}}\n'
+            ports = f"\tports = {self.ports}\n" if self.ports else ""
+            text += f'\nvip "{i.name}" {{\n\tinterface = "eth0"\n\taddress = {quoted(i.vips)}\n{redis}{ports}}}\n'
         return text
 
     def write_config(self, name, text=None):

@@ -53,6 +53,45 @@ digests_do_not_depend_on_how_it_is_written(void **state)
 }
 
 static void
+ports_are_neither_compared_nor_stored(void **state)
+{
+	static const char plain[] = BASE_TEXT "vip b { interface = eth0 address = 10.0.1.1 }\n";
+	static const char open[] = BASE_TEXT
+	    "vip b { interface = eth0 address = 10.0.1.1 ports = { 8080, \"22\", 8080 } }\n"
+	    "vip c { interface = eth0 address = 10.0.1.2 ports = ALL }\n";
+	static const char all[] =
+	    BASE_TEXT "vip b { interface = eth0 address = 10.0.1.1 ports = { 22, all } }\n";
+	struct settings *s = load_ok(open);
+	const struct svip_ports *ports = &s->instance[1].ports;
+	char *text = canonical(s);
+
+	assert_true(s->instance[0].ports.n == 0 && !s->instance[0].ports.all);
+	assert_true(!ports->all && ports->n == 2 && ports->port[0] == 22 && ports->port[1] == 8080);
+	assert_true(s->instance[2].ports.all);
+	assert_null(strstr(text, "ports"));
+	assert_string_equal(difference(plain, all), "");
+	free(text);
+	settings_free(s);
+}
+
+/* After a restart, a change of addresses that waits for the peers resumes from a stored file. */
+static void
+ports_stay_open_while_a_change_of_addresses_waits(void **state)
+{
+	struct settings *stored =
+	    load_ok(BASE_TEXT "vip b { interface = eth0 address = 10.0.1.1 }\n");
+	struct settings *file =
+	    load_ok(BASE_TEXT "vip b { interface = eth0 address = 10.0.1.2 ports = 22 }\n");
+	struct settings *active = change_keep(file, stored, true);
+
+	assert_true(change_same_addresses_all(active, stored));
+	assert_true(svip_ports_has(&active->instance[1].ports, 22));
+	settings_free(stored);
+	settings_free(file);
+	settings_free(active);
+}
+
+static void
 digests_show_what_differs(void **state)
 {
 	static const struct {
@@ -415,6 +454,8 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(digests_do_not_depend_on_how_it_is_written),
+		cmocka_unit_test(ports_are_neither_compared_nor_stored),
+		cmocka_unit_test(ports_stay_open_while_a_change_of_addresses_waits),
 		cmocka_unit_test(digests_show_what_differs),
 		cmocka_unit_test(secrets_and_hosts_are_not_in_the_digests),
 		cmocka_unit_test(the_canonical_form_is_read_as_the_same),

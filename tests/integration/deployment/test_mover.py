@@ -11,11 +11,11 @@ import netns
 import pytest
 from clouds import Aws, Hetzner, Plain
 from cluster import Instance
-from connections import SHARED, idle, wait_reset
+from connections import PORT, SHARED, idle, wait_reset
 from netns import eventually, within
 from routed import VIP, VIP6, Subnets
 
-pytestmark = [pytest.mark.root, pytest.mark.auto_failover_off,
+pytestmark = [pytest.mark.root, pytest.mark.auto_failover_off, pytest.mark.ports(PORT),
               pytest.mark.skipif(not shutil.which("curl"), reason="needs curl")]
 
 

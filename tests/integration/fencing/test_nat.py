@@ -38,6 +38,7 @@ table inet redis {
     }
 }
 """
+pytestmark = pytest.mark.ports(f"{{ 7000, 7001, 7002, 7003, 7004, {PROXY}, {MANY} }}")
 
 
 class Contained(Cluster):

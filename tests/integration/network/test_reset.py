@@ -20,6 +20,7 @@ from preload import no_asan, preload
 from vips import BOTH, OTHER, VIP, VIP6
 
 SOON = 1.0  # a reset takes some milliseconds; a machine that is busy, longer
+pytestmark = pytest.mark.ports(PORT)
 
 
 def planned(c, instance=None):

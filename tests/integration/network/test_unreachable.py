@@ -23,6 +23,7 @@ BOTH = [Instance(vips=(VIP, VIP6))]
 PORT = 7000  # of Listener: Redis doesn't accept while it is promoted, and a full backlog is silent, too
 MOVES = int(os.environ.get("SVIP_MOVES", "2"))
 RESET = struct.pack("ii", 1, 0)  # SO_LINGER: no TIME_WAIT, there would be too many
+pytestmark = pytest.mark.ports(PORT)
 
 
 # ---- what leaves a host ----

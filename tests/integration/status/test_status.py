@@ -182,7 +182,8 @@ def test_check_notes_what_differs_from_the_recommended_settings_with_commands_th
     c = make_cluster(down_after=3000, failover_timeout=180000, redis="repl-diskless-sync no\nrepl-diskless-sync-delay 0\n")
 
     def notes():
-        rows = [row for row in json.loads(c.svipctl("h1", "-j", "check", timeout=30).stdout)["checks"] if row.get("note")]
+        rows = [row for row in json.loads(c.svipctl("h1", "-j", "check", timeout=30).stdout)["checks"]
+                if row.get("note") and not row["name"].endswith("-exposed")]
         assert all(row["verdict"] == "ok" and row["remedy"] for row in rows), rows
         return {row["name"]: row for row in rows}
 
