@@ -6,24 +6,18 @@
  */
 #include "priority_store.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "conf/conf.h"
-#include "os/clock.h"
 #include "os/log.h"
 #include "priority_file.h"
-#include "runtime/ipc_server.h"
-
-enum { COMPLAIN_MS = 60000 };
 
 static struct priority_entry entry[SVIP_INSTANCES_MAX];
 static int n_entries;
 static char text[PRIORITY_FILE_HEADER_MAX + SVIP_INSTANCES_MAX * PRIORITY_FILE_LINE_MAX];
-static bool dirty, writing;
-static svip_ms again; /* no new attempt before this time, after an error */
-static void (*stored)(void);
+static struct store_sync file = { .what = STORE_PRIORITIES,
+	.name = "the replica priorities to restore" };
 
 static struct priority_entry *
 find(const char *name)
@@ -57,7 +51,7 @@ priority_store_put(const char *name, const struct priority_record *r)
 		e = &entry[n_entries++];
 	snprintf(e->name, sizeof(e->name), "%s", name);
 	e->record = *r;
-	dirty = true;
+	file.dirty = true;
 	return true;
 }
 
@@ -69,37 +63,20 @@ priority_store_remove(const char *name)
 	if (e == NULL)
 		return;
 	*e = entry[--n_entries];
-	dirty = true;
+	file.dirty = true;
 }
 
-static void
-on_stored(const struct stored *a)
+static const char *
+format(void)
 {
-	static struct log_limit limit;
-
-	writing = false;
-	dirty |= a->error != 0;
-	if (a->error != 0 && a->error != EPIPE) {
-		again = clock_ms() + IPC_SERVER_AGAIN_MS;
-		log_seldom(&limit, COMPLAIN_MS,
-		    "cannot store the replica priorities to restore: %.500s", a->why);
-	}
-	stored();
+	priority_file_format(entry, n_entries, text);
+	return text;
 }
 
-enum priority_store_state
+enum store_sync_state
 priority_store_sync(void)
 {
-	if (!dirty && !writing)
-		return PRIORITY_STORE_SYNCED;
-	if (clock_ms() < again)
-		return PRIORITY_STORE_FAILED;
-	if (ipc_server_busy())
-		return PRIORITY_STORE_PENDING;
-	priority_file_format(entry, n_entries, text);
-	writing = ipc_server_store(STORE_PRIORITIES, text, on_stored);
-	dirty = !writing;
-	return PRIORITY_STORE_PENDING;
+	return store_sync(&file);
 }
 
 static void
@@ -128,13 +105,14 @@ load(const char *path)
 		log_warning(
 		    "%s: damaged lines are ignored; check that replica-priority of the local Redis is not left at 0 or 1",
 		    path);
-	dirty = n_entries == 0;
+	file.dirty = n_entries == 0;
 }
 
 void
 priority_store_start(const char *path, void (*done)(void))
 {
-	stored = done;
+	file.format = format;
+	file.stored = done;
 	if (path != NULL)
 		load(path);
 }

@@ -5,6 +5,7 @@
 #define PRIORITY_PRIORITY_STORE_H
 
 #include "priority.h"
+#include "store_sync.h"
 
 /*
  * Loads the priorities that the previous svipd process saved, if path is not NULL. stored() is
@@ -18,13 +19,6 @@ const struct priority_record *priority_store_find(const char *name); /* NULL: th
 bool priority_store_put(const char *name, const struct priority_record *);
 void priority_store_remove(const char *name);
 
-enum priority_store_state {
-	PRIORITY_STORE_SYNCED, /* the file matches the list in memory */
-	PRIORITY_STORE_PENDING,
-	PRIORITY_STORE_FAILED, /* the write has failed; that is logged, and retried */
-};
-
-/* Starts writing the list if it has changed, and returns the state of the file. Never blocks. */
-enum priority_store_state priority_store_sync(void);
+enum store_sync_state priority_store_sync(void);
 
 #endif
