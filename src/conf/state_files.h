@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Where the state files are: FILE.sentinels, .inforce, .before, .next, .priorities and .history.
- * They are beside the configuration FILE, or under its name in `state-directory`. When that key is
- * new they are still read beside FILE, until the control process has copied all of them.
+ * Where the state files are: FILE.sentinels, .inforce, .before, .next, .priorities, .stale and
+ * .history. They are beside the configuration FILE, or under its name in `state-directory`. When
+ * that key is new they are still read beside FILE, until the control process has copied them all.
  */
 #ifndef CONF_STATE_FILES_H
 #define CONF_STATE_FILES_H

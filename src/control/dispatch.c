@@ -197,8 +197,8 @@ store(void *arg, int socket)
 	const char *why = "a configuration change or key rotation is in progress";
 	/* The answer is EBUSY unless the text can be stored now. */
 	struct stored answer = { .error = EBUSY };
-	bool change =
-	    n->what != STORE_SENTINELS && n->what != STORE_INFORCE && n->what != STORE_PRIORITIES;
+	bool change = n->what != STORE_SENTINELS && n->what != STORE_INFORCE &&
+	              n->what != STORE_PRIORITIES && n->what != STORE_STALE;
 	/* A step of a configuration change is stored only while no key rotation runs. */
 	bool may = !change || lock_try(&shared->keys.lock);
 

@@ -27,7 +27,7 @@ static struct lock *shared;
 static char path[FILES_HISTORY + 1][PATH_MAX + 16];
 static struct state_files state;
 static const char *const ends[] = { "", ".new", ".old", ".sentinels", ".inforce", ".before",
-	".next", ".priorities", ".history" };
+	".next", ".priorities", ".stale", ".history" };
 static struct conf_report found; /* too large for the stack */
 
 void
@@ -437,13 +437,13 @@ files_store(enum store what, const char *text, size_t len, const char **why)
 		[STORE_NEXT] = FILES_NEXT,
 		[STORE_WITHDRAW] = FILES_BEFORE,
 		[STORE_PRIORITIES] = FILES_PRIORITIES,
+		[STORE_STALE] = FILES_STALE,
 	};
 
 	if (!(started->state_directory[0] != '\0' ? start_state(why) : start(why)))
 		return false;
-	if (what == STORE_PRIORITIES && len == 0)
-		return remove_file(path[FILES_PRIORITIES], why) &&
-		       sync_folder(path[FILES_PRIORITIES], why);
+	if ((what == STORE_PRIORITIES || what == STORE_STALE) && len == 0)
+		return remove_file(path[names[what]], why) && sync_folder(path[names[what]], why);
 	if (!put_beside(names[what], text, len, why))
 		return false;
 	if (what == STORE_BEGIN) /* both configurations are active from now on */

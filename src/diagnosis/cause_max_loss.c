@@ -2,6 +2,9 @@
 /*
  * Reports failovers that max-data-loss prevents, and nodes where that setting is not enforced. Must
  * blame max-data-loss for an outage only if no replica is left that Sentinel could promote.
+ *
+ * The default limit gets no warnings of its own. It blocks every standby that returns from a
+ * reboot, and other causes already report a replica that does not catch up.
  */
 #include "cause_in.h"
 #include "status/node_report.h"
@@ -18,7 +21,7 @@ enum { SETTLE_MS = 5000 };
 static bool
 is_in_effect(const struct cause *c)
 {
-	return c->conf->max_loss_ms != 0 && c->set->auto_failover && !c->set->observe &&
+	return c->slot->max_loss.limit_ms != 0 && c->set->auto_failover && !c->set->observe &&
 	       c->set->n_nodes > 1;
 }
 
@@ -60,6 +63,8 @@ lack_text(const struct cause *c, int node)
 
 	if (n->everything)
 		return "is empty";
+	if (n->lacks_s == 0 && n->stale)
+		return "was stopped while the master went on, and may lack its later writes";
 	if (n->lacks_s == 0)
 		return "lacked more than that, and has not caught up since";
 	return text_of("lacks at least %s of writes", text_age((svip_ms)n->lacks_s * 1000));
@@ -122,7 +127,7 @@ cause_max_loss_outage(struct cause *c)
 		return false;
 	return cause_say(c,
 	    "the master of %s, %s, does not answer, and max-data-loss (%s) forbids a failover: the best replica, on %s, %s",
-	    c->conf->name, text_host(named.master), text_age(c->conf->max_loss_ms),
+	    c->conf->name, text_host(named.master), text_age(c->slot->max_loss.limit_ms),
 	    text_addr(&c->set->node[best]), lack_text(c, best));
 }
 
@@ -141,12 +146,12 @@ cause_max_loss_exceeded(struct cause *c)
 {
 	int best = find_exceeded(c);
 
-	if (best == -1)
+	if (best == -1 || c->conf->max_loss_default)
 		return false;
 	cause_next(c, "on each replica, " CHECK_REPLICATION);
 	return cause_say(c,
 	    "%s: no replica is within max-data-loss (%s), %s: the best one, on %s, %s",
-	    c->conf->name, text_age(c->conf->max_loss_ms),
+	    c->conf->name, text_age(c->slot->max_loss.limit_ms),
 	    c->slot->readiness.all_excluded
 	        ? "so there would be no failover"
 	        : "but the Sentinels do not list all of them with replica-priority 0, and may promote one",
@@ -159,13 +164,14 @@ cause_max_loss_blocked(struct cause *c)
 	bool others;
 	int best = find_best(c, true, &others);
 
-	if (best == -1 || cause_max_loss_forbids(c) || find_exceeded(c) != -1)
+	if (best == -1 || c->conf->max_loss_default || cause_max_loss_forbids(c) ||
+	    find_exceeded(c) != -1)
 		return false;
 	cause_next(c,
 	    "svipd restores the priority when that replica has caught up; if it does not, on that replica, " CHECK_REPLICATION);
 	return cause_say(c,
 	    "%s: the replica on %s has replica-priority 0 because of max-data-loss (%s): it %s",
-	    c->conf->name, text_addr(&c->set->node[best]), text_age(c->conf->max_loss_ms),
+	    c->conf->name, text_addr(&c->set->node[best]), text_age(c->slot->max_loss.limit_ms),
 	    lack_text(c, best));
 }
 

@@ -26,13 +26,15 @@ awaits_aof_repair(int instance)
 static svip_ms
 interval_ms(int instance)
 {
-	if (timeline_share_is_source(instance) || max_loss_watch_limit(instance) != 0 ||
-	    relink_is_wanted(instance) || repoint_is_likely(instance))
+	svip_ms for_limit_ms = max_ms(max_loss_watch_poll_ms(instance), FAST_MS);
+
+	if (timeline_share_is_source(instance) || relink_is_wanted(instance) ||
+	    repoint_is_likely(instance))
 		return FAST_MS;
 	if (loss_watch_is_tracking(instance) || move_log_wants_samples(instance) ||
 	    awaits_aof_repair(instance))
-		return HISTORY_MS;
-	return repoint_is_unsure(instance) ? SLOW_MS : SVIP_NEVER;
+		return min_ms(for_limit_ms, HISTORY_MS);
+	return min_ms(for_limit_ms, repoint_is_unsure(instance) ? SLOW_MS : SVIP_NEVER);
 }
 
 static void
@@ -48,7 +50,7 @@ on_info(int instance, svip_ms asked, const struct replication_info *info, enum r
 	move_log_sample(instance, asked, info);
 	timeline_share_sample(instance, asked, info);
 	relink_sample(instance, asked, info);
-	if (max_loss_watch_sample(instance))
+	if (max_loss_watch_sample(instance, info))
 		steering_soon();
 }
 

@@ -7,6 +7,8 @@
 
 /* Within this time a node gets samples of the master, or its peers' measurements, if any exist. */
 enum { HEARD_MS = 3000 };
+/* A master's node repeats what its snapshot has at this interval. */
+enum { SNAPSHOT_REPEAT_MS = 2000 };
 
 bool
 max_loss_all_excluded(const struct survey *f)
@@ -25,6 +27,44 @@ max_loss_all_excluded(const struct survey *f)
 		}
 	}
 	return listed >= f->majority;
+}
+
+bool
+max_loss_note_snapshot(
+    struct max_loss_snapshot *s, const struct replication_info *info, svip_ms now)
+{
+	struct dataset d;
+
+	dataset_read(&d, info);
+	if (!info->forgets_offset || info->aof)
+		return false;
+	if (s->has.replid != d.at.replid || s->saves == 0)
+		*s = (struct max_loss_snapshot){ .has.replid = d.at.replid, .saves = info->saves };
+	/* A snapshot has the writes from before its beginning, not those up to its end. */
+	if (info->saves != s->saves) {
+		s->has.offset = s->idle_offset;
+		s->told = 0;
+	}
+	s->saves = info->saves;
+	if (!info->saving)
+		s->idle_offset = d.at.offset;
+	if (s->told != 0 && now - s->told < SNAPSHOT_REPEAT_MS)
+		return false;
+	s->told = now;
+	return true;
+}
+
+bool
+max_loss_is_wait_futile(
+    const struct max_loss_snapshot *s, const struct timeline *log, const struct dataset *d)
+{
+	const struct timeline_sample *last = timeline_last(log);
+
+	/* The reports end when the master turns its append-only file on. */
+	if (last == NULL || s->has.replid != last->replid ||
+	    last->at - s->told > SNAPSHOT_REPEAT_MS + HEARD_MS)
+		return false;
+	return s->has.offset == 0 || dataset_contains(d, &s->has);
 }
 
 /* ---- what the Redis of any node lacks ---- */
@@ -139,7 +179,7 @@ void
 max_loss_adopt(
     struct max_loss_block *b, const struct max_loss_lack *lack, svip_ms limit_ms, svip_ms now)
 {
-	if (b->within || !max_loss_exceeds(lack, limit_ms))
+	if (b->within || !max_loss_exceeds(lack, limit_ms) || (b->futile && !lack->everything))
 		return;
 	/* Each node finds a lower bound, so report the greatest recent one. */
 	if (!b->behind || lack->ms >= b->lack.ms || now - b->measured > HEARD_MS) {
@@ -215,16 +255,41 @@ may_end_block(const struct max_loss_block *b, const struct timeline *log,
 	if (b->lost_to != log->lost_to && timeline_covers(log, &b->trace.cutoff))
 		return true;
 
-	/* 3. Otherwise it must at least be within the limit. */
+	/* 3. The master would return with older data, and nothing would show that. */
+	if (b->futile)
+		return true;
+
+	/* 4. Otherwise it must at least be within the limit. */
 	if (!b->within)
 		return false;
 
-	/* 4. That is enough if it cannot catch up, or if the limit has been raised. */
+	/* 5. That is enough if it cannot catch up, or if the limit has been raised. */
 	if (m->down || limit_ms > b->limit_ms)
 		return true;
 
-	/* 5. It must catch up fully, so that its priority does not flap around the limit. */
+	/* 6. It must catch up fully, so that its priority does not flap around the limit. */
 	return dataset_contains(d, &in_sync);
+}
+
+/*
+ * A master that has already failed takes no more writes. While this node reaches no Sentinel, only
+ * the local Redis' own role can tell.
+ */
+bool
+max_loss_is_left_behind(const struct master_view *m, const struct dataset *d)
+{
+	return m->count > 0 ? !m->me && !m->lost : !d->master;
+}
+
+/* Returns true if a Redis that may have been stopped with its svipd is not stale for that reason. */
+static bool
+has_ended_doubt(
+    const struct max_loss_block *b, const struct master_view *m, const struct dataset *d)
+{
+	/* Such a replica has either kept running, or has synchronised since its start. */
+	bool was_linked = !d->master && (d->linked || d->unlinked_s != INT32_MAX);
+
+	return b->within || was_linked || is_named_master(m, d);
 }
 
 void
@@ -245,7 +310,15 @@ max_loss_judge(struct max_loss_block *b, struct timeline *log, const struct mast
 	/* 3. Begin one if the Redis lacks too much, even if one has just ended. */
 	max_loss_adopt(b, &lack, limit_ms, now);
 
-	/* 4. Report a lack only for a block, and only while it may exceed the limit. */
+	/* 4. After an orderly stop, no sample may show what it lacks, so the doubt is enough. */
+	b->stale = b->stale && !has_ended_doubt(b, m, d);
+	if (b->stale) {
+		b->behind = true;
+		b->limit_ms = limit_ms;
+	}
+
+	/* 5. Report a lack only for a block, and only while it may exceed the limit. */
 	if (b->within || !b->behind)
 		b->lack = (struct max_loss_lack){ .ms = 0 };
+	b->calm = d->linked && !b->behind && lack.ms <= TIMELINE_LAG_MS;
 }

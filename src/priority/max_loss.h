@@ -20,6 +20,27 @@
 /* Returns true if the Sentinels list every replica that is up with replica-priority 0. */
 bool max_loss_all_excluded(const struct survey *);
 
+/*
+ * A master before Redis 7.0 forgets its offset when it loads a snapshot. Nothing then shows that a
+ * replica has newer data, so the replica copies the older. The default limit therefore waits for
+ * such a master only if its snapshot is known to be the newer copy. All zero: it is no such master.
+ */
+struct max_loss_snapshot {
+	/* The snapshot has at least this much. The offset is 0 if that is unknown. */
+	struct position has;
+	svip_ms told; /* when the master's node has last said so */
+	/* Only that node has these, from its last samples. */
+	uint64_t saves, idle_offset;
+};
+
+/* Adds an INFO of the local master. Returns true if the peers should be told. */
+bool max_loss_note_snapshot(
+    struct max_loss_snapshot *, const struct replication_info *, svip_ms now);
+
+/* Returns true if waiting for the master may lose more than the promotion of this replica. */
+bool max_loss_is_wait_futile(
+    const struct max_loss_snapshot *, const struct timeline *, const struct dataset *);
+
 /* ---- what the Redis of any node lacks ---- */
 
 /* What is remembered of a Redis, because a restart can erase its offset. All zero: nothing. */
@@ -55,7 +76,14 @@ struct max_loss_block {
 	struct max_loss_lack lack; /* all zero if only an earlier svipd process knew that */
 	svip_ms measured;          /* when `lack` was found */
 	bool within;               /* this node's samples show that it is within the limit */
-	svip_ms lost_to;           /* of the samples, at the last judgement */
+	bool futile;               /* the caller sets this: see max_loss_is_wait_futile() */
+	/*
+	 * Its svipd was stopped while a master went on elsewhere, and nothing shows yet that it has
+	 * had contact with a master since.
+	 */
+	bool stale;
+	bool calm;       /* it follows its master, and lacks hardly anything */
+	svip_ms lost_to; /* of the samples, at the last judgement */
 	struct max_loss_trace trace;
 	/* Since when, and from which offset, it follows a master of which there are no samples. */
 	svip_ms follows_since;
@@ -72,6 +100,9 @@ struct position max_loss_position(
 /* Begins or ends the block, by a new INFO of the local Redis. */
 void max_loss_judge(struct max_loss_block *, struct timeline *, const struct master_view *,
     const struct dataset *, svip_ms limit_ms, svip_ms now);
+
+/* Returns true if the local Redis may miss writes of a master once this svipd has stopped. */
+bool max_loss_is_left_behind(const struct master_view *, const struct dataset *);
 
 /* Begins the block if a peer's measurement of that INFO calls for it. It never ends one. */
 void max_loss_adopt(

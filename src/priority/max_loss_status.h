@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * What each node reports about max-data-loss and its own Redis (priority/max_loss_watch.c). Plain
- * data, which is kept up to date only while max-data-loss is set.
+ * data, which is kept up to date only while there is a limit.
  */
 #ifndef PRIORITY_MAX_LOSS_STATUS_H
 #define PRIORITY_MAX_LOSS_STATUS_H
@@ -9,6 +9,7 @@
 #include <svip/types.h>
 
 struct max_loss_status {
+	svip_ms limit_ms; /* the limit that is in effect; 0: none */
 	bool master_down;
 	/* Since when some node has been unable to enforce max-data-loss; 0 if all nodes can. */
 	svip_ms unenforced_since;
@@ -30,6 +31,8 @@ struct max_loss_status {
 		 * unknown.
 		 */
 		uint16_t lacks_s;
+		/* With `beyond`: its node was stopped while a master went on, so that is no proof. */
+		bool stale;
 		bool blocked; /* svipd has set its replica-priority to 0 */
 	} node[SVIP_NODES_MAX];
 };

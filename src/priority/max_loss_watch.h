@@ -16,9 +16,12 @@
 
 struct max_loss_watch {
 	struct max_loss_block block;
-	struct record_replica own; /* from the last INFO */
+	struct record_replica own;   /* from the last INFO */
+	enum durability master_disk; /* what the master was last known to persist */
+	struct max_loss_snapshot snapshot;
 	bool released;
-	bool refused; /* Redis has answered the last INFO with an error */
+	bool left_behind; /* svipd is stopping: see max_loss_is_left_behind() */
+	bool refused;     /* Redis has answered the last INFO with an error */
 	/* What this node knows about the Redis of each peer. */
 	struct max_loss_peer {
 		struct svip_addr node; /* a reconfiguration may give its index to another node */
@@ -27,8 +30,17 @@ struct max_loss_watch {
 	} peer[SVIP_NODES_MAX];
 };
 
-/* Returns the instance's max-data-loss; 0 if it is off, or has no effect on this node. */
+/*
+ * Returns the instance's max-data-loss; 0 if it is off, or has no effect on this node. The default
+ * limit applies only to a master that persists its data.
+ */
 svip_ms max_loss_watch_limit(int instance);
+
+/* Follows the master and the settings. Call it regularly, before max_loss_watch_blocks(). */
+void max_loss_watch_tick(int instance, svip_ms now);
+
+/* Returns how often the local Redis must be sampled; 0: as often as possible. */
+svip_ms max_loss_watch_poll_ms(int instance);
 
 /* Returns true if the local Redis must have replica-priority 0 because of max-data-loss. */
 bool max_loss_watch_blocks(int instance);
@@ -36,16 +48,25 @@ bool max_loss_watch_blocks(int instance);
 /* Returns true if a block has ended while the master was down, and none has answered since. */
 bool max_loss_watch_released(int instance);
 
-/* Continues a block that an earlier svipd process has begun. */
-void max_loss_watch_resume(int instance);
+/* Returns true if the next svipd process must take the local Redis for stale (stale_list.h). */
+bool max_loss_watch_is_stale(int instance);
+
+/* Continues what an earlier svipd process has stored: a block, or that the Redis may be stale. */
+void max_loss_watch_resume(int instance, bool blocked, bool stale);
 
 /*
  * These take a new sample_of(), and an accepted heartbeat. They return true if a block begins or
  * ends.
  */
-bool max_loss_watch_sample(int instance);
+bool max_loss_watch_sample(int instance, const struct replication_info *);
 bool max_loss_watch_heard(int node, const struct heartbeat *);
 void max_loss_watch_refused(int instance, bool); /* INFO has failed; true if with an error reply */
+
+/*
+ * Returns false if a priority 0 of that node's Redis is known not to be a block. `node` is -1 for a
+ * Redis whose node is unknown.
+ */
+bool max_loss_watch_may_block(int instance, int node);
 
 /* Returns what the local Redis lacks, as a clause for the log (util/text.h). */
 const char *max_loss_watch_text(int instance);

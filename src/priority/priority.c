@@ -159,6 +159,8 @@ static enum priority_step
 follow(struct priority *p, enum priority_result result, int value)
 {
 	bool done = result == PRIORITY_DONE;
+	enum priority_step repair =
+	    p->record.blocks && !p->unsaved ? PRIORITY_COUNT : PRIORITY_SAVE;
 
 	switch (p->step) {
 	case PRIORITY_IDENTIFY:
@@ -189,14 +191,16 @@ follow(struct priority *p, enum priority_result result, int value)
 		if (done)
 			p->own = value == priority_value(&p->record) ? p->record.old : value;
 		/*
-		 * Keep a priority that somebody else has set, but run CONFIG REWRITE: redis.conf
+		 * Keep a priority that somebody else has set, but repair redis.conf, which
 		 * may still have svipd's temporary value.
 		 */
 		return !done                                 ? PRIORITY_COMPARE
 		       : value == priority_value(&p->record) ? PRIORITY_RESTORE
-		                                             : PRIORITY_SAVE;
+		                                             : repair;
 	case PRIORITY_RESTORE:
-		return done ? PRIORITY_SAVE : PRIORITY_COMPARE;
+		return done ? repair : PRIORITY_COMPARE;
+	case PRIORITY_COUNT:
+		return !done ? PRIORITY_COMPARE : value == 0 ? PRIORITY_IDLE : PRIORITY_SAVE;
 	case PRIORITY_SAVE:
 		/*
 		 * After a failure, read the priority again: Redis may have restarted with the
@@ -215,7 +219,7 @@ void
 priority_done(struct priority *p, enum priority_result result, int value, svip_ms now)
 {
 	enum priority_step next = follow(p, result, value);
-	bool finished = p->step == PRIORITY_SAVE && next == PRIORITY_IDLE;
+	bool finished = p->step >= PRIORITY_COUNT && next == PRIORITY_IDLE;
 	bool refused = result == PRIORITY_DENIED || result == PRIORITY_FAILED;
 
 	if (refused && p->step == PRIORITY_RAISE)

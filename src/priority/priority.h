@@ -10,10 +10,10 @@
  * record is therefore on the disk before RAISE, and stays until SAVE has succeeded. A process that
  * finds a record resumes at RAISED: from there on every step can be repeated.
  *
- * A block has no time limit. It skips TRY_SAVE, because CONFIG REWRITE would erase what the
- * operator has just put into redis.conf. So the priority is read back regularly (CHECK), and set
- * again after a restart of Redis. A block goes on even if RECORD fails, and a request to steer ends
- * it.
+ * A block has no time limit. CONFIG REWRITE would erase what the operator has just put into
+ * redis.conf. So a block skips TRY_SAVE, and also SAVE unless somebody else has saved the 0
+ * (COUNT). The priority is read back regularly (CHECK), and set again after a restart of Redis.
+ * A block goes on even if RECORD fails, and a request to steer ends it.
  */
 #ifndef PRIORITY_PRIORITY_H
 #define PRIORITY_PRIORITY_H
@@ -54,7 +54,9 @@ enum priority_step {
 	PRIORITY_RAISED,
 	PRIORITY_COMPARE, /* CONFIG GET; yields the priority */
 	PRIORITY_RESTORE, /* CONFIG SET to the old value */
-	PRIORITY_SAVE,    /* CONFIG REWRITE */
+	/* After a block: yields 0 if nobody has saved the temporary value in redis.conf, else 1. */
+	PRIORITY_COUNT,
+	PRIORITY_SAVE, /* CONFIG REWRITE */
 };
 
 enum priority_result {

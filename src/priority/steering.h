@@ -22,7 +22,15 @@ struct steering {
 	bool changed; /* a change of replica-priority was logged, but not yet its end */
 	/* svipd no longer maintains a block, and has warned of that. */
 	bool warned;
+	svip_ms listed_until; /* the Sentinels may list the 0 of a block until then */
 	struct log_limit limit;
+	/* The local Redis when this process last set priority 0. All zero: it has not. */
+	struct steering_baseline {
+		uint64_t run_id;
+		int rewrites;   /* of redis.conf; -1: unknown */
+		bool starting;  /* it had not been linked since its start */
+		bool connected; /* svipd has kept its connection since */
+	} baseline;
 };
 
 /* ---- for the node that requests the failover ---- */
@@ -46,10 +54,11 @@ const char *steering_unable(int instance, int node);
 /* ---- for the daemon ---- */
 
 /*
- * Starts managing replica-priority. Call it after the instances have been added. `path` is
- * FILE.priorities, where the original values are saved, or NULL.
+ * Starts managing replica-priority. Call it after the instances have been added. The paths are
+ * those of FILE.priorities, where the original values are saved, and of FILE.stale. Each is NULL if
+ * that file does not exist.
  */
-void steering_start(const char *path);
+void steering_start(const char *priorities_path, const char *stale_path);
 /* Takes the steps that are due. Call it with each heartbeat, and when svipd begins to stop. */
 void steering_tick(void);
 void steering_soon(void); /* has the event loop do that at once */

@@ -16,11 +16,17 @@ enum {
 	HEAD_START_MS = 10000,
 };
 
+/* Returns true if a priority 0 may be a block, which svipd would lift for this failover. */
+static bool
+may_be_unblocked(int instance, const struct survey *f, const struct svip_host *host)
+{
+	return max_loss_watch_may_block(instance, facts_node(f, host));
+}
+
 /*
  * Returns true if Sentinel could promote this replica; no other is worth keeping clients waiting
- * for. With max-data-loss, a replica with priority 0 counts too. Its svipd may have set that
- * priority without having reported so yet, and would lift it for this failover. It would also reset
- * a link that has been down for too long.
+ * for. A blocked replica counts too, and so does a link that has been down for too long, because
+ * svipd would reset it.
  */
 static bool
 could_be_promoted(int instance, const struct survey *f, const struct svip_host *host)
@@ -34,7 +40,7 @@ could_be_promoted(int instance, const struct survey *f, const struct svip_host *
 		relinked = *c;
 		relinked.linked = true;
 		if (plan_excluded(&relinked) == NULL ||
-		    (c->priority == 0 && !c->down && max_loss_watch_limit(instance) != 0))
+		    (c->priority == 0 && !c->down && may_be_unblocked(instance, f, host)))
 			return true;
 	}
 	return false;
@@ -93,8 +99,7 @@ may_be_starting(int instance, const struct survey *f, const struct replication_c
 
 	if (loads_leftover(a) || listed->pong_ms >= AWAY_MS)
 		return false;
-	/* Only max-data-loss sets a priority of 0 that a failover would lift. */
-	if (listed->priority == 0 && max_loss_watch_limit(instance) == 0)
+	if (listed->priority == 0 && !may_be_unblocked(instance, f, &listed->host))
 		return false;
 	if (a == NULL || !a->answered || a->data.loading)
 		return true;

@@ -45,6 +45,8 @@ bool readiness_check_answer(const struct survey *, const struct svip_host *, str
 /* Returns the Sentinel that reaches the most replicas of this master, or NULL if none answers. */
 const struct survey_sentinel *readiness_best_informed(const struct survey *);
 bool readiness_in_sync(const struct survey *f, const struct replication_replica *r);
+/* Returns true if max-data-loss blocks the replica, or Sentinel has not seen the end of that. */
+bool readiness_is_blocked(const struct survey *, const struct replication_candidate *);
 /* Returns true if the replica has not answered Sentinel for some seconds. */
 bool readiness_is_silent(const struct replication_candidate *);
 

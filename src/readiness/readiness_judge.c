@@ -84,9 +84,23 @@ check_successors(const struct survey *f, const struct survey_sentinel *s, struct
 }
 
 /*
- * On a standby: checks that this Sentinel knows the local Redis as a working replica. Priority 0 is
- * no obstacle: it is a setting, and waiting does not change it.
+ * On a standby: checks that no block keeps this Sentinel from the local Redis. The operator's
+ * priority 0 is no obstacle: it is a setting, and waiting does not change it.
  */
+static bool
+check_unblocked(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
+{
+	const struct replication_candidate *c = facts_listed(s, &f->own);
+
+	if (c == NULL || !readiness_is_blocked(f, c))
+		return true;
+	return readiness_refuse(v, CODE_SENTINEL_UNREADY,
+	    text_of("Sentinel %s does not see yet that the local Redis may be promoted again",
+	        text_host(s->host)),
+	    "wait: Sentinel reads a replica's priority every 10 s");
+}
+
+/* On a standby: checks that this Sentinel knows the local Redis as a working replica. */
 static bool
 check_known(const struct survey_sentinel *s, const struct svip_host *own, struct readiness *v)
 {
@@ -191,7 +205,8 @@ check_replicas(const struct survey *f, struct readiness *v)
 		if (!f->holds && !readiness_check_replica_reached(f, s, own, v))
 			return false;
 		if (!(f->holds ? check_successors(f, s, v)
-		               : check_known(s, &own->host, v) && check_own(f, s, v)) ||
+		               : check_known(s, &own->host, v) && check_unblocked(f, s, v) &&
+		                     check_own(f, s, v)) ||
 		    !check_takeover(f, s, v))
 			return false;
 	}

@@ -53,6 +53,7 @@ record_id(enum record_kind kind, uint64_t id)
 		[RECORD_REPLICA] = 0x6f776e7265646973u,   /* "ownredis" */
 		[RECORD_LACK] = 0x746f6f7374616c65u,      /* "toostale" */
 		[RECORD_CONFLICT] = 0x636f6e666c696374u,  /* "conflict" */
+		[RECORD_SNAPSHOT] = 0x736e617073686f74u,  /* "snapshot" */
 	};
 
 	return id ^ masks[kind];
@@ -246,6 +247,7 @@ record_encode(const struct record *r, uint64_t instance_id)
 	switch (r->kind) {
 	case RECORD_POSITION:
 	case RECORD_CHOSEN:
+	case RECORD_SNAPSHOT:
 		f = put_position(&r->position);
 		break;
 	case RECORD_STEERING:
@@ -288,6 +290,7 @@ record_decode(enum record_kind kind, const struct hb_instance *in, struct record
 	switch (kind) {
 	case RECORD_POSITION:
 	case RECORD_CHOSEN:
+	case RECORD_SNAPSHOT:
 		return get_position(&f, &r->position);
 	case RECORD_STEERING:
 		return get_steering(&f, &r->steering);

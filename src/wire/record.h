@@ -22,6 +22,8 @@ enum record_kind {
 	RECORD_REPLICA,
 	RECORD_LACK,
 	RECORD_CONFLICT,
+	/* What the last snapshot of the sender's master has at least, as a record_position. */
+	RECORD_SNAPSHOT,
 	RECORD_KINDS
 };
 

@@ -23,6 +23,9 @@ enum target_flag {
 	TARGET_LOSS_BEYOND = 1 << 7,   /* its Redis provably lacks more than max-data-loss */
 	TARGET_LOSS_EMPTY = 1 << 8,    /* its Redis is empty */
 	TARGET_LOSS_BLOCKED = 1 << 9,
+	/* It is blocked, or was so lately that the Sentinels may still list the priority 0. */
+	TARGET_LOSS_LISTED = 1 << 14,
+	TARGET_LOSS_STALE = 1 << 13, /* it was stopped while a master went on elsewhere */
 
 	/* readiness/readiness_watch.c sets these. Neither masterauth flag: that is unknown. */
 	TARGET_MASTERAUTH = 1 << 10,

@@ -8,6 +8,7 @@ scenario_stories = \
 	%D%/test_checks.c \
 	%D%/test_clock.c \
 	%D%/test_consent.c \
+	%D%/test_default_limit.c \
 	%D%/test_demotion.c \
 	%D%/test_differences.c \
 	%D%/test_disk_sync.c \

@@ -180,6 +180,7 @@ fake_persistence_start(int h, enum disk disk, int loading_ms)
 	r->pause = PAUSE_OFF;
 	r->master = r->file.master;
 	r->priority = r->file.priority;
+	r->file_rewrites = 0;
 	r->ping_period_s = r->file.ping_period_s;
 	r->locked_out &= !r->file.new_password;
 	r->file.new_password = false;

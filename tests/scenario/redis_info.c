@@ -113,17 +113,19 @@ persistence(const struct redis *r, struct reply *text)
 
 	reply_raw(text,
 	    "# Persistence\r\nloading:%d\r\nrdb_changes_since_last_save:%u\r\n"
-	    "rdb_last_save_time:%lld\r\nrdb_last_bgsave_status:%s\r\nrdb_saves:%d\r\n"
+	    "rdb_last_save_time:%lld\r\nrdb_last_bgsave_status:%s\r\n"
 	    "rdb_last_load_keys_expired:%u\r\nrdb_last_load_keys_loaded:%u\r\n"
 	    "aof_enabled:%d\r\naof_rewrite_in_progress:%d\r\naof_last_write_status:%s\r\n",
 	    fake_redis_loading(r), is_starting(r) ? 0 : r->changes,
 	    (long long)(r->saved + r->clock_ahead_ms) / 1000, r->disk_error ? "err" : "ok",
-	    r->saves, r->expired_at_load,
+	    r->expired_at_load,
 	    fake_redis_loading(r) ? MIN(keys(r), r->keys_loaded) : r->keys_loaded, aof,
 	    r->rewrite != NO_REWRITE, r->aof_error ? "err" : "ok");
 	reply_raw(text, "aof_current_rewrite_time_sec:%lld\r\naof_last_bgrewrite_status:%s\r\n",
 	    r->rewrite != NO_REWRITE ? (long long)(world_ms() - r->rewrite_began) / 1000 : -1,
 	    r->rewrite_failed ? "err" : "ok");
+	if (!r->forgets_offset)
+		reply_raw(text, "rdb_saves:%d\r\n", r->saves);
 	reply_raw(text, "aof_rewrites:%u\r\n", r->rewrites);
 	if (r->aof)
 		reply_raw(text, "aof_current_size:%u\r\naof_base_size:%u\r\n",
@@ -190,6 +192,10 @@ fake_redis_info(int h, const struct words *asked, struct reply *out)
 		replication(r, &text);
 	if (wants(asked, "errorstats"))
 		errors(r, &text);
+	if (asked->n > 1 && wants(asked, "commandstats") && !r->forgets_offset)
+		reply_raw(&text,
+		    "# Commandstats\r\ncmdstat_config|get:calls=1\r\ncmdstat_config|rewrite:calls=%d,failed_calls=0\r\n",
+		    r->file_rewrites);
 	if (wants(asked, "keyspace") && keys(r) > 0)
 		reply_raw(&text, "# Keyspace\r\ndb0:keys=%u,expires=%u,avg_ttl=0\r\n", keys(r),
 		    MIN(keys(r), fake_redis_last(r)->expiring));

@@ -650,7 +650,8 @@ promote_a_stale_replica(void)
 	run(8000);
 	lock_out(A, true);
 	lock_out(B, true);
-	tell_redis(C, "CONFIG SET replica-priority 1");
+	run(6000);
+	tell_redis(C, "CONFIG SET replica-priority 1"); /* which ends its block */
 	run(11000);
 	tell_sentinel(A, "SENTINEL FAILOVER mymaster");
 	expect(10000, "host.C takes the VIP");

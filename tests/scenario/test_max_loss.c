@@ -3,6 +3,7 @@
 #include "scenario.h"
 
 #define BOUND "max-data-loss = 6s"
+#define OFF "max-data-loss = off"
 #define BLOCK "svipd.? > redis.?: CONFIG SET replica-priority 0"
 #define PROMOTION "redis.? becomes a master"
 
@@ -85,14 +86,14 @@ SWEEP_BY(a_replica_within_the_limit_is_left_to_sentinel, 3000, 5000, 1000)
 	CHECK(is_restored(B) && is_restored(C));
 }
 
-STORY(without_the_key_nothing_is_blocked_or_tolerated)
+STORY(nothing_is_blocked_if_the_limit_is_off)
 {
-	start();
-	fall_behind(3000);
+	start(.conf = OFF);
+	fall_behind(15000);
 	power_off(A);
 	run(25000);
 	never(FAILOVER);
-	never(STEER);
+	CHECK(!is_blocked(B) && !is_blocked(C));
 }
 
 STORY(a_replica_in_sync_goes_before_a_preferred_one_within_the_bound)
@@ -261,7 +262,7 @@ STORY(a_stop_keeps_the_block_and_logs_the_command_that_lifts_it)
 	expect(3000, "svipd.B warning*stays 0*CONFIG SET replica-priority 100, and CONFIG REWRITE");
 	run(5000);
 	CHECK(is_blocked(B));
-	reconfigure(B, false, "");
+	reconfigure(B, false, OFF);
 	start_svipd(B);
 	run(2000);
 	CHECK(is_restored(B) && state_file(B, ".priorities") == NULL);
@@ -402,10 +403,10 @@ STORY(a_node_that_may_not_use_config_says_so_beforehand)
 	expect(40000, "host.B takes the VIP");
 }
 
-STORY(a_node_without_the_key_is_reported)
+STORY(a_node_without_the_limit_is_reported)
 {
 	start(.conf = BOUND);
-	reconfigure(C, false, "");
+	reconfigure(C, false, OFF);
 	run(10000);
 	SAYS(svipctl_status(A), "max-data-loss is not enforced on 10.0.0.13");
 }
@@ -474,7 +475,7 @@ SWEEP_BY(a_reload_that_raises_or_removes_the_bound_ends_the_block, 0, 1, 1)
 {
 	start_blocked(180000);
 	for (int host = B; host <= C; host++)
-		reconfigure(host, false, at == 0 ? "" : "max-data-loss = 1m");
+		reconfigure(host, false, at == 0 ? OFF : "max-data-loss = 1m");
 	run(3000);
 	CHECK(world->redis[B].priority != 0 && world->redis[C].priority != 0);
 	expect(32000, "host.B takes the VIP");
@@ -497,10 +498,10 @@ start_long_broken(const char *conf)
 	mark();
 }
 
-/* at 0: before Sentinel's timeout; 1: after it; 2: with full disks; 3: without the key. */
+/* at 0: before Sentinel's timeout; 1: after it; 2: with full disks; 3: without a limit. */
 SWEEP_BY(a_forced_handover_works_however_long_replication_was_broken, 0, 3, 1)
 {
-	start_long_broken(at == 3 ? "" : BOUND);
+	start_long_broken(at == 3 ? OFF : BOUND);
 	run(at == 0 ? 3500 : 20000);
 	fill_disk(B, at == 2);
 	never(RELINK);
@@ -555,7 +556,7 @@ STORY(a_master_that_returns_empty_after_a_long_time_is_replaced)
 }
 
 /* The worse replica's node is first. at 0: by reloads; 1: by restarts of svipd. */
-SWEEP_BY(removing_the_key_promotes_the_best_replica, 0, 1, 1)
+SWEEP_BY(turning_the_limit_off_promotes_the_best_replica, 0, 1, 1)
 {
 	start_long_broken(BOUND);
 	for (int host = C; host >= B; host--) {
@@ -563,7 +564,7 @@ SWEEP_BY(removing_the_key_promotes_the_best_replica, 0, 1, 1)
 		never(FAILOVER);
 		if (at == 1)
 			kill_svipd(host);
-		reconfigure(host, false, "");
+		reconfigure(host, false, OFF);
 		if (at == 1)
 			start_svipd(host);
 	}

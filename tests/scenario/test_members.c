@@ -25,7 +25,7 @@ SWEEP_BY(every_node_shows_the_same_members, 0, 2, 1)
 
 STORY(members_shows_how_far_a_replica_is_behind)
 {
-	start();
+	start(.conf = "max-data-loss = off");
 	world->redis[B].lag_ms = 15000;
 	world->replication_cut[C] = true;
 	run(48000);
