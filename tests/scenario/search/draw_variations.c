@@ -58,6 +58,28 @@ vary_one_timeout(struct schedule *s)
 	s->odd_down_after_ms = ms != s->down_after_ms ? ms : 0;
 }
 
+/* An operator shuts all hosts down in any order, and starts them in any other. */
+static void
+stop_in_turn(struct schedule *s)
+{
+	unsigned running = BIT(s->hosts) - 1;
+	int at = 0;
+
+	s->stops_in_turn = true;
+	for (s->n_events = 0; running != 0; s->n_events++) {
+		int h = below(s->hosts);
+
+		while (!(running & BIT(h)))
+			h = (h + 1) % s->hosts;
+		running &= ~BIT(h);
+		at += s->n_events == 0 ? 0 : spread(500, 20000);
+		s->event[s->n_events] =
+		    (struct scheduled_event){ .kind = REBOOT, .hosts = BIT(h), .at = at };
+	}
+	for (struct scheduled_event *e = s->event; e < s->event + s->n_events; e++)
+		e->lasts_ms = at - e->at + s->shutdown.final_save_ms + spread(10000, 80000);
+}
+
 void
 draw_boot(struct boot *b)
 {
@@ -91,4 +113,6 @@ draw_variations(struct schedule *s, bool is_rare)
 	vary_shutdown(&s->shutdown);
 	if (percent(10))
 		vary_one_timeout(s);
+	if (s->one_fault && percent(8))
+		stop_in_turn(s);
 }

@@ -31,7 +31,8 @@
 #define EACH_HOST(h) for (int h = 0; h < world->n_hosts; h++)
 
 enum { SCHEDULE_EVENTS_MAX = 5, TAKEOVERS_MAX = 64, SESSION_MS = 7200000 };
-enum { DEFAULT_AFTER_MS = 2000 }; /* of auto-failover-after */
+enum { DEFAULT_AFTER_MS = 2000 };     /* of auto-failover-after */
+enum { DEFAULT_MAX_LOSS_MS = 10000 }; /* of max-data-loss */
 
 /* ---- the schedule ---- */
 
@@ -122,7 +123,8 @@ struct shutdown {
 struct schedule {
 	int seed;
 	bool one_fault;
-	int shift; /* each value gives the timers of the servers other phases */
+	bool stops_in_turn; /* that fault is an orderly stop of all hosts, with an event for each */
+	int shift;          /* each value gives the timers of the servers other phases */
 	/* The servers and the client: */
 	int hosts;
 	bool witness; /* C runs only a Sentinel */
@@ -146,7 +148,7 @@ struct schedule {
 	enum workload workload;
 	int cache_ttl_ms; /* most keys expire at this time; 0: never */
 	bool bypass;      /* a second client asks the Sentinels for the master */
-	/* svipd.conf; 0 is "off": */
+	/* svipd.conf; 0 is "off", but for max-data-loss it is the default: */
 	int lease_ms, poll_ms, heartbeat_ms, guard_ms, after_ms, expedite_ms, max_loss_ms;
 	bool auto_failover, hold_writes, handover_on_stop, take_at_promotion, consent;
 	int n_events;

@@ -92,6 +92,8 @@ verdict_wanted(enum search_rule rule)
 static bool
 stops_every_svipd(const struct schedule *s, const struct scheduled_event *e)
 {
+	if (s->stops_in_turn)
+		return true;
 	for (int h = 0; h < s->hosts && has_redis(s, h); h++) {
 		if (!(e->hosts & BIT(h)))
 			return false;
@@ -99,10 +101,12 @@ stops_every_svipd(const struct schedule *s, const struct scheduled_event *e)
 	return BIT(e->kind) & SVIPD_DOWN;
 }
 
-/* If all hosts boot, and the master's network is late, Sentinel may fail over by itself. */
+/* If all hosts boot, and the master or its network is late, Sentinel may fail over by itself. */
 static bool
 is_master_late_at_boot(const struct schedule *s)
 {
+	if (s->stops_in_turn)
+		return true;
 	return stops_every_svipd(s, s->event) && BIT(s->event[0].kind) & HOST_DOWN &&
 	       s->boot[A].network_ms > s->down_after_ms / 2;
 }
