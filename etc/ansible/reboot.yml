@@ -1,5 +1,5 @@
 ---
-# Clients see one short pause for each handover, and lose no acknowledged write.
+# Clients see one short pause for each handover. They lose no acknowledged write, unless a host, disk or network fails meanwhile.
 - name: Reboot one host at a time
   hosts: redis
   become: true
