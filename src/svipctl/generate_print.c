@@ -250,8 +250,6 @@ generate_print_file(
 		fprintf(to->out,
 		    "#fence = \"nftables\" # recommended if all nodes have nftables; a later change needs a restart of each\n");
 	fprintf(to->out,
-	    "#max-data-loss = \"10s\" # rather stay down than promote a replica that lacks more; not for a cache\n");
-	fprintf(to->out,
 	    "#expedite-failover = \"20s\" # rather wait for a master that restarts than promote a replica at once\n");
 	print_passwords(to, f, g);
 	print_tls(to, f, g);
