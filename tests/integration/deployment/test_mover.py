@@ -10,9 +10,10 @@ import time
 import netns
 import pytest
 from clouds import Aws, Hetzner, Plain
-from cluster import Instance
+from cluster import SENTINEL_PORT, Instance
 from connections import PORT, SHARED, idle, wait_reset
 from netns import eventually, within
+from resp import Resp
 from routed import VIP, VIP6, Subnets
 
 pytestmark = [pytest.mark.root, pytest.mark.auto_failover_off, pytest.mark.ports(PORT),
@@ -74,6 +75,9 @@ def test_clients_follow_a_handover_and_a_crash(cloud, kind, args):
     third = c.wait_settled(but=[second])
     eventually(lambda: (c.routed_to(), c.routed_to(VIP6)) == (third, third), "the routes follow", patience=30)
     writer.wait_writing()
+    for vip in VIP, VIP6:
+        with pytest.raises(ConnectionRefusedError):
+            Resp(vip, SENTINEL_PORT, ns=c.hosts["client"].ns)
 
 
 def test_idle_clients_of_a_dead_host_are_reset_after_a_slow_attach(cloud):
