@@ -15,9 +15,6 @@ static const char bind_line[] =
 static const char proxy_line[] =
     "if clients use a proxy on another port, set client-check = PORT in svipd.conf";
 
-static const char off_line[] =
-    "if clients are served, and only the nodes may not connect there, set client-check = off in svipd.conf on all nodes, then: «svipctl reload»";
-
 static const char on_holder[] = "on the holder: «svipctl why»";
 
 /* For each result of the client probe: its description, and the operator's next step. */
@@ -51,6 +48,17 @@ target(const struct cause *c, int i)
 	uint16_t port = clients_fenced_port(c->set, c->conf);
 
 	return port != 0 ? text_of("the holder's fenced port %u", port) : address(c, i);
+}
+
+/* The proxy's port is open at the VIP only because client-check names it. */
+static const char *
+advise_off(const struct cause *c)
+{
+	uint16_t proxy = c->set->client_port;
+
+	return text_of(
+	    "if clients are served, and only the nodes may not connect there, %sset client-check = off in svipd.conf on all nodes, then: «svipctl reload»",
+	    proxy != 0 ? text_of("add %u to `ports` in each vip block, and ", proxy) : "");
 }
 
 /* Writes the next step for when nothing listens at the VIP. Always returns true. */
@@ -105,7 +113,7 @@ blame_proxy(struct cause *c, const struct clients_verdict *v, uint16_t port)
 {
 	cause_next(c,
 	    "on the holder, check the proxy's log, that its backend is the local Redis, and that it admits the nodes; %s",
-	    off_line);
+	    advise_off(c));
 	return cause_say(c,
 	    "%s can't connect to %s port %u as a client: the proxy does not answer, or closes the connection",
 	    text_addr(&c->set->node[v->node]), target(c, v->address), port);
@@ -132,7 +140,7 @@ advise_on_path(struct cause *c, const struct clients_verdict *v)
 			cause_next(c, "%s; %s", c->next, proxy_line);
 		suspect_own_network(c, v);
 	}
-	cause_next(c, "%s; %s", c->next, off_line);
+	cause_next(c, "%s; %s", c->next, advise_off(c));
 }
 
 bool
@@ -173,7 +181,7 @@ cause_clients(struct cause *c)
 	if (v.word == CLIENTS_REFUSED && holder_listens(c, v.node)) {
 		cause_next(c,
 		    "check whether a firewall on the holder rejects them, or another host has this address; %s",
-		    off_line);
+		    advise_off(c));
 		suspect_own_network(c, &v);
 		return cause_say(c,
 		    "%s can't connect to %s as a client: refused, though %s listens there",
