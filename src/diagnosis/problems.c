@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cause_in.h"
+#include "write_pause.h"
 
 /* The time in which the first probe of a new holder begins, times out, and is reported. */
 enum { FIRST_PROBE_MS = 5000 };
@@ -86,7 +87,7 @@ add_unless_symptom(const struct cause *c)
 	}
 }
 
-/* Returns true if the cut that has caused this pause has also cost the VIP, which outlasts it. */
+/* Returns true if the cut that has caused this pause has also cost the VIP. */
 static bool
 is_pause_without_vip(const struct cause *c)
 {
@@ -107,7 +108,7 @@ add_pause(void)
 		cause_say(&p.pause, "%s (writes to %d more master%s are paused, too)", p.pause.text,
 		    p.paused - 1, p.paused > 2 ? "s" : "");
 	if (is_pause_without_vip(&p.pause)) {
-		p.pause.next[0] = '\0'; /* the outage has the step */
+		cause_next(&p.pause, "%s", WRITE_PAUSE_END); /* the outage has the repair */
 		causes_insert(all, &p.pause);
 		return;
 	}

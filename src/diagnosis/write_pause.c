@@ -41,11 +41,9 @@ guard_next(const struct cause *c, enum protect_reason reason)
 {
 	switch (reason) {
 	case PROTECT_ALONE:
-		return text_of(
-		    "bring the other hosts or Sentinels back, or repair this host's network; %s",
-		    c->core->conf.hold_on_quorum_loss && core_holds(c->core, c->in)
-		        ? "at the latest, writes resume after two thirds of Sentinel's down-after-milliseconds"
-		        : "without them, this node cannot hold the VIP");
+		if (c->core->conf.hold_on_quorum_loss && core_holds(c->core, c->in))
+			return "bring the other hosts or Sentinels back, or repair this host's network; at the latest, writes resume after two thirds of Sentinel's down-after-milliseconds";
+		return "bring the other hosts or Sentinels back, or repair this host's network, because this node cannot hold the VIP without them; " WRITE_PAUSE_END;
 	case PROTECT_SUSPECT:
 		return "wait a few seconds: svipd resumes writes, or fails over to that replica";
 	case PROTECT_MOVING:

@@ -9,4 +9,8 @@
  * may end the pause earlier, or renew it. */
 svip_ms write_pause_left_ms(const struct report *, int instance);
 
+/* How an operator ends the pause of a master that is cut off, which has no time limit. */
+#define WRITE_PAUSE_END                                                                            \
+	"only if the other hosts are off and stay off, let clients write at this host's own address: «svipctl auto-failover pause»"
+
 #endif

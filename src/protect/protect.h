@@ -4,9 +4,10 @@
  * any client, and says when to demote it. Pure: the core's views and time in, actions out.
  *
  * A requested failover comes long before Sentinel's own, so the master is often alive, and what it
- * acknowledges from then on is lost. Every pause has a limit: Sentinel's pings wait behind its
- * paused PUBLISH, and must never be what makes it fail over. The one exception is a failover that
- * svipd has requested and cannot cancel: the pause lasts as long as that does.
+ * acknowledges from then on is lost. A pause has a limit: Sentinel's pings wait behind its paused
+ * PUBLISH, and must not be what makes it fail over. There are two exceptions, in which the master may
+ * be replaced at any time: while this node is cut off, and during a failover that svipd has requested
+ * and cannot cancel.
  */
 #ifndef PROTECT_PROTECT_H
 #define PROTECT_PROTECT_H
@@ -67,7 +68,7 @@ struct protect {
 	bool hung;
 	enum protect_reason reason;
 	svip_ms since; /* when the present reason began */
-	svip_ms began; /* when the unbroken pause began, whatever its reasons */
+	svip_ms began; /* when the unbroken pause began, or its last cut ended */
 	/* No pause may begin before this time, because the last one reached the maximum length. */
 	svip_ms rest;
 	svip_ms sent;  /* when the last CLIENT PAUSE was sent */

@@ -174,6 +174,15 @@ SWEEP_BY(what_a_hung_master_finds_queued_is_no_loss, 0, 600, 150)
 	all_say("\"loss\":\"none");
 }
 
+/* The operator ends the pause of a master that is still cut off. */
+static void
+end_pause_in_cut(void)
+{
+	run(2000);
+	SAYS(svipctl(A, "auto-failover pause"), SUCCESS);
+	expect(1000, "redis.A resumes");
+}
+
 /* The client's first write waits in the pause, and the reply to it is dropped. */
 SWEEP_BY(what_a_master_finds_queued_after_a_pause_is_no_loss, 0, 600, 150)
 {
@@ -188,7 +197,7 @@ SWEEP_BY(what_a_master_finds_queued_after_a_pause_is_no_loss, 0, 600, 150)
 	world->client[0].workload = INSERTS;
 	run(50);
 	cut(A, CLIENTS);
-	expect(4000, "redis.A resumes");
+	end_pause_in_cut();
 	run(2000);
 	CHECK(fake_redis_last(&world->redis[A])->keys == keys + 1);
 	heal();
@@ -207,7 +216,7 @@ STORY(writes_that_a_master_goes_on_accepting_after_a_pause_are_a_loss)
 	isolate(A);
 	expect(1000, "redis.A pauses writes");
 	world->client[0].workload = INSERTS;
-	expect(4000, "redis.A resumes");
+	end_pause_in_cut();
 	run(2000);
 	heal();
 	run(15000);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The write guard: a master that may be replaced takes no writes, and only for a limited time. */
+/* The write guard: a master that may be replaced takes no writes. */
 #include "scenario.h"
 
 #define PAUSED "redis.A pauses writes"
@@ -61,23 +61,58 @@ STORY(a_pause_for_an_aborted_failover_ends_with_the_cut)
 	CHECK(healthy() && holder() == A && lost_writes() == 0);
 }
 
-STORY(the_pause_never_makes_sentinel_fail_over)
+/* The client reaches only Sentinel A, which keeps naming the old master. */
+SWEEP_BY(a_master_stays_paused_for_as_long_as_it_is_cut_off, 19000, 91000, 6000)
 {
-	start(.down_after_ms = 6000);
-	cut_heartbeats(A);
-	refuse(B, SENTINEL_PORT, BY_SVIPD, "", "");
-	refuse(C, SENTINEL_PORT, BY_SVIPD, "", "");
+	start();
+	write_directly(A);
+	isolate(A);
 	expect(1500, PAUSED);
-	BETWEEN(expect(4000, RESUMED), 3000, 4000 + TICK_MS);
+	run(at);
+	never(RESUMED);
+	heal();
+	run(12000);
+	BETWEEN(lost_writes(), 1, 2 * 1300 / TICK_MS); /* two clients, until the pause */
+	CHECK(healthy() && master() != A);
+}
+
+SWEEP_BY(a_long_pause_ends_when_a_lost_host_returns, 25000, 85000, 20000)
+{
+	start();
+	power_off(B);
+	power_off(C);
+	run(at);
+	CHECK(count(PAUSED) == 1 && count(RESUMED) == 0);
+	power_on(B, SNAPSHOT);
+	expect(5000, RESUMED); /* svipd must first reconnect to that Sentinel */
+	run(20000);
+	CHECK(healthy() && holder() == A && lost_writes() == 0);
+}
+
+STORY(status_says_how_to_end_the_pause_of_a_survivor)
+{
+	start();
+	power_off(B);
+	power_off(C);
+	run(60000);
+	SAYS(svipctl_status(A), "Most hosts are lost for good*has paused writes*"
+	                        "stay off*svipctl auto-failover pause");
+	never(RESUMED);
+	SAYS(svipctl(A, "auto-failover pause"), SUCCESS);
+	expect(1000, RESUMED);
+	mark();
 	run(10000);
-	never("event: +sdown");
+	never(PAUSED);
+	SAYS(svipctl_status(A), "!has paused writes");
 }
 
 STORY(the_pause_ends_by_itself_if_svipd_dies)
 {
-	start(.conf = "auto-failover-after = \"10s\"");
+	start();
 	isolate(A);
 	expect(1500, PAUSED);
+	run(60000);
+	never(RESUMED);
 	kill_svipd(A);
 	expect(3100, RESUMED);
 }
@@ -182,4 +217,17 @@ STORY(a_master_is_guarded_while_its_svipd_waits_to_hand_it_over)
 	isolate(A);
 	expect(1250, PAUSE);
 	expect(4000, FAILOVER);
+}
+
+/* The replicas refuse their promotion, so the failover hangs. */
+STORY(the_pause_for_a_failover_never_makes_the_master_look_dead)
+{
+	start(.down_after_ms = 6000);
+	for (int h = B; h <= C; h++)
+		refuse(h, REDIS_PORT, BY_SENTINEL, "SLAVEOF", NOPERM);
+	tell_sentinel(B, "SENTINEL FAILOVER mymaster");
+	expect(200, PAUSED);
+	expect(5200, RESUMED);
+	run(10000);
+	never("event: +sdown master");
 }

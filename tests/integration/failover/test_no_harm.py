@@ -133,13 +133,24 @@ def test_a_master_that_is_cut_off_takes_no_writes_and_is_demoted_on_its_return(a
 
 
 @pytest.mark.ci
+def test_the_pause_outlasts_sentinels_timeout_but_not_svipd(auto):
+    c = auto(down_after=6000)
+    c.isolate("h1")
+    eventually(lambda: is_paused(c, "h1"), "writes are paused")
+    eventually(lambda: "+sdown slave" in c.hosts["h1"].log("sentinel"), "Sentinel's timeout has passed")
+    assert is_paused(c, "h1")
+    c.end("h1", "svipd")
+    eventually(lambda: not is_paused(c, "h1"), "the pause expires")
+
+
+@pytest.mark.ci
 def test_the_pause_ends_with_the_cut(auto):
     c = auto({"auto-failover-after": '"60s"'})
     writer = c.writer()
     c.isolate("h1")
     eventually(lambda: is_paused(c, "h1"), "writes are paused")
     c.heal()
-    within(8, lambda: not is_paused(c, "h1"), "writes resume")  # at the latest, the pause would end after 20 s
+    within(8, lambda: not is_paused(c, "h1"), "writes resume")
     c.wait_holder("h1")
     assert_nothing_lost(c, writer, "h1")
 
