@@ -225,7 +225,7 @@ local function instance(tree, b, at, last)
 		return nil
 	end
 	local id = b(at, 8):uint64()
-	if derived(id, "706f736974696f6e") or derived(id, "70726f6d6f746564") then
+	if derived(id, "706f736974696f6e") or derived(id, "70726f6d6f746564") or derived(id, "736e617073686f74") then
 		return numbers(tree, b, at, "position", { "epoch", "history", "offset", "age" })
 	elseif derived(id, "6d6f646966696564") then
 		return numbers(tree, b, at, "changes", { "keys", "sample", "end", "quiet" })

@@ -57,12 +57,13 @@ TABLE(may_end_block, start, may_end_block(&block, &timeline, &view, &data, LIMIT
 	    (timeline.lost_to = NOW, block.within = false, data.at.offset = 1,
 	        timeline_locate(&timeline, &data.at, NOW, &block.trace.cutoff)),
 	    !result);
-	ROW(3, "it lacks too much of a dead master", (block.within = false, view.down = true),
+	ROW(3, "waiting would lose more", (block.within = false, block.futile = true), result);
+	ROW(4, "it lacks too much of a dead master", (block.within = false, view.down = true),
 	    !result);
-	ROW(4, "the master is down", view.down = true, result);
-	ROW(4, "the limit was lower", block.limit_ms--, result);
-	ROW(5, "it still lags", USUAL, !result);
-	ROW(5, "it has caught up", data.at.offset = NOW, result);
+	ROW(5, "the master is down", view.down = true, result);
+	ROW(5, "the limit was lower", block.limit_ms--, result);
+	ROW(6, "it still lags", USUAL, !result);
+	ROW(6, "it has caught up", data.at.offset = NOW, result);
 }
 
 static void
@@ -80,6 +81,14 @@ follow_unsampled_master(void)
 	block.follows_since = NOW - HEARD_MS;
 }
 
+static void
+return_unmeasured(void)
+{
+	timeline = (struct timeline){ 0 };
+	block = (struct max_loss_block){ .stale = true };
+	data.unlinked_s = INT32_MAX;
+}
+
 TABLE(max_loss_judge, start,
     (max_loss_judge(&block, &timeline, &view, &data, LIMIT_MS, NOW), block.behind))
 {
@@ -90,8 +99,11 @@ TABLE(max_loss_judge, start,
 	ROW(3, "it lacks too much", (block.behind = false, fall_behind()), result);
 	ROW(3, "it does so even without the discarded writes",
 	    (fall_behind(), timeline.lost_from = NOW - 1000, timeline.lost_to = NOW), result);
-	ROW(4, "it is within the limit", USUAL, result && block.lack.ms == 0);
-	ROW(4, "it is beyond the limit", fall_behind(), result && block.lack.ms > LIMIT_MS);
-	ROW(4, "the block ends without a measurement", follow_unsampled_master(),
+	ROW(4, "it was stopped, and has had no link since", return_unmeasured(), result);
+	ROW(4, "it has had one", (return_unmeasured(), data.unlinked_s = 3), !result);
+	ROW(4, "it was not stopped", (return_unmeasured(), block.stale = false), !result);
+	ROW(5, "it is within the limit", USUAL, result && block.lack.ms == 0);
+	ROW(5, "it is beyond the limit", fall_behind(), result && block.lack.ms > LIMIT_MS);
+	ROW(5, "the block ends without a measurement", follow_unsampled_master(),
 	    !result && !block.within && block.lack.ms == 0);
 }

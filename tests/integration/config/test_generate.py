@@ -59,8 +59,8 @@ def test_it_finds_what_there_is_and_svipd_takes_it_once_the_addresses_are_filled
     text = text.replace("CHANGE-ME", "10.77.0.60", 1).replace("CHANGE-ME", "10.77.0.61", 1)
     answer = judged()
     assert "rc=0" in answer, answer
-    text, choices = re.subn(r"^#(?=max-data-loss|expedite-failover|fence)", "", text, flags=re.M)
-    assert choices == 3 and "rc=0" in judged()
+    text, choices = re.subn(r"^#(?=expedite-failover|fence)", "", text, flags=re.M)
+    assert choices == 2 and "rc=0" in judged()
 
 
 @pytest.mark.ci

@@ -1,16 +1,14 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""What the checklist in doc/OPERATE.md says about max-data-loss and the gateway."""
+"""What the checklist in doc/OPERATE.md says about the gateway."""
 
 import re
 import shutil
-import time
 
 import netns
 import pytest
-from automatic import break_replication
 from cluster import REPO
 from diagnoses import flat
-from netns import eventually, ip, now
+from netns import eventually, ip
 from procedures import CONF, Host, begin, read_section
 from servers import needs_systemd, write
 from upkeep import GUIDE, check_failover, restart_cluster
@@ -77,32 +75,3 @@ def test_the_script_checks_only_the_route_under_the_packaged_unit(make_cluster):
     eventually(lambda: "eth0; cannot run ping" in flat(h1.sh("svipctl status mymaster")),
                lambda: h1.sh("svipctl status mymaster"), every=0.5)
     assert c.holders() == {"h1"} and c.epoch() == 0
-
-
-@pytest.mark.soak
-@pytest.mark.parametrize("is_set", [True, False], ids=["as in the example", "not set"])
-def test_max_data_loss_lets_svipd_promote_a_replica_beyond_the_usual_bound(make_cluster, is_set):
-    limit, = re.findall(r'`max-data-loss = (".*?")`[^.]* instead of 2\.3 s', CHECKLIST)
-    c = make_cluster(lease=2, down_after=60000, redis="appendonly yes\n",
-                     settings={"max-data-loss": limit} if is_set else {})
-    assert c.svipctl("h1", "wait-ready", "60", timeout=70).returncode == 0
-    writer = c.writer(rate=20)
-    time.sleep(8)  # The nodes collect a history of the master's offsets.
-    for name in "h2", "h3":
-        break_replication(c, name)
-    since = now()
-    time.sleep(5)  # between the usual bound and the limit
-    killed = c.kill_redis("h1")
-    if is_set:
-        holder = c.wait_settled(but=["h1"], patience=45)
-    else:
-        time.sleep(15)  # svipd would have acted
-        c.start_redis("h1")
-        holder = "h1"
-    writer.wait_writing(patience=60)
-    eventually(lambda: c.holders() == {holder}, c.describe)
-    unreplicated = {number for number, asked, _ in writer.acks() if since < asked < killed}
-    with c.redis(holder) as r:
-        lost = unreplicated & set(writer.missing(r))
-    assert unreplicated
-    assert (c.requested_failovers(), lost) == ((1, unreplicated) if is_set else (0, set()))

@@ -125,7 +125,7 @@ def test_two_holders_leave_with_ipv6_a_route_a_hook_and_a_blocked_replica(
     subnets, since = h2.sh("ip -6 route show match fd77:0:1::1"), now()
 
     for host in hosts.values():
-        host.sh(f"sed -i /^max-data-loss/d {CONF}; svipctl reload")
+        host.sh(f"sed -i '/^max-data-loss/s/=.*/= off/' {CONF}; svipctl reload")
     at_a_terminal(h2, pause, status=int(auto_failover == "off"))
     at_a_terminal(h3, standby)
     block = static if way == "static" else keepalived
