@@ -160,7 +160,7 @@ def offer_unsigned_library(host, package, provides):
     write(host.path("/srv/repodata/repomd.xml"), '<repomd xmlns="http://linux.duke.edu/metadata/repo"><data type="primary">'
           f'{checksum(primary)}<location href="repodata/primary.xml"/></data></repomd>')
     shutil.copy(package, host.path("/srv/library.rpm"))
-    write(host.path("/etc/yum.repos.d/local.repo"), "[local]\nname=local\nbaseurl=file:///srv\ngpgcheck=1\n")
+    write(host.path("/etc/yum.repos.d/local.repo"), "[local]\nname=local\nbaseurl=file:///srv\ngpgcheck=1\ngpgkey=file:///srv/key\n")
 
 
 def test_rpm_package_an_unsigned_library_and_a_forgotten_password(make_cluster, record):
@@ -179,10 +179,10 @@ def test_rpm_package_an_unsigned_library_and_a_forgotten_password(make_cluster, 
     # A newer ansible-core chooses its module for dnf by this fact, which is "apt" on these hosts.
     with open(ansible.dir / "secrets.yml", "a") as variables:
         variables.write("\nansible_facts: { pkg_mgr: dnf }\n")
-    assert "Problem repository: [local]" in ansible.play("install.yml", fails=True)
+    assert "library.rpm is not signed" in ansible.play("install.yml", fails=True)
     for host in hosts.values():
         host.sh("rpm -i /srv/library.rpm")
-    assert "GPG" in ansible.play("install.yml", "-e", "svipd_rpm_signed=true", fails=True)
+    assert "svipd.rpm is not signed" in ansible.play("install.yml", "-e", "svipd_rpm_signed=true", fails=True)
     output = ansible.play("install.yml", "-e", '{"svipd_redis_password": "", "svipd_ready_timeout": 10}', fails=True)
     assert re.search(r"^fatal: .*(password|NOAUTH)", output, re.M)
     assert ansible.play("install.yml") > 0
