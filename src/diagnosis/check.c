@@ -627,6 +627,7 @@ check_json(const struct report *report, const struct check_file *file, json_t *d
 	    t.rows, "redis_files", list_redis_files(report, false), "redis6_files",
 	    list_redis_files(report, true), "pid", (int)report->snapshot->pid, "handover_on_stop",
 	    report->set->handover_on_stop && report->set->n_nodes > 1);
+	json_object_set_new(answer, "config_file", json_string(report->set->file));
 	json_object_set_new(answer, "sentinel_files", list_sentinel_files(report));
 	return put_redis_facts(answer, report);
 }

@@ -1,124 +1,17 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The table of recommended settings, and the commands that restore them. Must say nothing of a
- * value that could not be read.
+ * Notes the servers that lack a recommended setting, and names `svipctl tune` or the commands that
+ * correct them. Must say nothing of a value that could not be read.
  */
 #include "recommended.h"
 
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "cause_in.h"
-#include "failover/trigger.h"
+#include "cluster/recommendation.h"
 
-enum {
-	PROBE_MS = 1000, /* the time for the last probe of a silent host to time out */
-	DOWN_AFTER_MS = 10000,
-	TOLERATED_DOWN_AFTER_MS = 5000, /* without auto-failover */
-	FAILOVER_TIMEOUT_MS = 10000,
-	DISKLESS_DELAY_S = 5,
-	INSTANCES_MAX = 4, /* for one setting; further ones are only counted */
-};
-
-struct rule {
-	int least, most; /* the values that are fine; the first is the recommended one */
-	bool boolean;
-	const char *effect;    /* of another value */
-	const char *condition; /* what precedes the commands, or NULL */
-	int tolerated;         /* unless 0, a value from here up is fine if all servers have it */
-};
-
-static struct rule
-rule_of(const struct report *r, enum setup_key key)
-{
-	svip_ms before_sentinel = r->set->auto_failover_after_ms + TRIGGER_MARGIN_MS + PROBE_MS;
-	svip_ms tolerated_ms = r->set->auto_failover ? before_sentinel : TOLERATED_DOWN_AFTER_MS;
-	int majority = core_majority(r->core);
-	const struct rule rules[SETUP_KEYS] = {
-		[SETUP_APPENDONLY] = { 1, 1, true, "a master that restarts lacks its latest writes",
-		    .condition = NULL },
-		[SETUP_MIN_REPLICAS] = { r->set->n_nodes >= 3, INT_MAX, false,
-		    "a master that is cut off from its replicas keeps accepting writes",
-		    .condition =
-		        "only while a replica is connected, because writes fail without one" },
-		[SETUP_DISKLESS] = { 1, 1, true,
-		    "the replicas may at once copy a master that has restarted with old data",
-		    .condition = NULL },
-		[SETUP_DISKLESS_DELAY] = { DISKLESS_DELAY_S, INT_MAX, false,
-		    "svipd has less time to keep the replicas from copying old data",
-		    .condition = NULL },
-		[SETUP_IGNORE_DISK_ERRORS] = { 1, 1, true,
-		    "a replica that cannot save aborts, and restarts with old data that Sentinel may promote",
-		    .condition =
-		        "if you accept that such a replica keeps running while its disk falls behind" },
-		[SETUP_CRASH_MEMCHECK] = { 0, 0, true,
-		    "a master that crashes tests its memory before it exits, and clients wait several seconds for each GB",
-		    .condition =
-		        "if you accept that a crash report no longer tells whether the RAM is faulty" },
-		[SETUP_QUORUM] = { majority, majority, false,
-		    "the quorum is not the smallest majority of the Sentinels", .condition = NULL },
-		[SETUP_DOWN_AFTER] = { (int)max_ms(tolerated_ms, DOWN_AFTER_MS), INT_MAX, false,
-		    r->set->auto_failover
-		        ? "svipd leaves some failovers to Sentinel, which can take longer"
-		        : "a short stall can cause a failover",
-		    .tolerated = (int)tolerated_ms },
-		[SETUP_FAILOVER_TIMEOUT] = { FAILOVER_TIMEOUT_MS, FAILOVER_TIMEOUT_MS, false,
-		    "Sentinel waits twice that long before it repeats a failed failover",
-		    .condition = NULL },
-	};
-
-	return rules[key];
-}
-
-static bool
-is_fine(const struct rule *rule, int value)
-{
-	return value >= rule->least && value <= rule->most;
-}
-
-/*
- * Returns the value that all servers should have: the commonest of theirs that is fine, the larger
- * in a tie, or else the recommended one.
- */
-static int
-wanted(const struct rule *rule, const int *value, int n)
-{
-	int best = rule->least, most = 0;
-
-	for (int i = 0; i < n; i++) {
-		int same = 0;
-
-		for (int k = 0; k < n && is_fine(rule, value[i]); k++)
-			same += value[k] == value[i];
-		if (same > most || (same == most && same > 0 && value[i] > best)) {
-			best = value[i];
-			most = same;
-		}
-	}
-	return best;
-}
-
-/* Returns true if all servers that have answered have the same value, and that is tolerated. */
-static bool
-is_tolerated(const struct rule *rule, const int *value, int n)
-{
-	int common = SETTING_UNKNOWN;
-
-	for (int i = 0; i < n; i++) {
-		if (common == SETTING_UNKNOWN)
-			common = value[i];
-		if (value[i] != SETTING_UNKNOWN && value[i] != common)
-			return false;
-	}
-	return rule->tolerated != 0 && common >= rule->tolerated;
-}
-
-static const char *
-value_text(const struct rule *rule, int value)
-{
-	return !rule->boolean ? text_of("%d", value) : value != 0 ? "yes" : "no";
-}
+enum { INSTANCES_MAX = 4 }; /* for one setting; further ones are only counted */
 
 /* Appends a part to a text of TEXT_MAX bytes, if it fits and leaves room for a last remark. */
 static bool
@@ -157,24 +50,55 @@ commands_text(
 /* The servers that lack the wanted value of a setting, and what to do about it. */
 struct lack {
 	int n;
-	bool all_fine;  /* their values differ only from those of the other servers */
-	bool one_value; /* they all have `value` */
-	bool one_port;  /* they all have `port` */
+	bool all_fine;   /* their values differ only from those of the other servers */
+	bool needs_tune; /* `svipctl tune` would correct one of them */
+	bool one_value;  /* they all have `value` */
+	bool one_port;   /* they all have `port` */
 	int value;
 	uint16_t port;
 	char where[TEXT_MAX], remedy[TEXT_MAX];
 };
 
+/* `tune` runs only on nodes, and changes no value that is fine. */
+static bool
+is_for_tune(const struct cause *c, enum setup_key key, int server, int value)
+{
+	struct recommendation rule = recommendation_get(c->set, key);
+	bool is_on_node = key < SETUP_REDIS_KEYS || report_sentinel_node(c->report, server) != -1;
+
+	return is_on_node && !rule.by_hand && !recommendation_accepts(&rule, value);
+}
+
+static const char *
+advise_tune(enum setup_key key, bool everywhere)
+{
+	const char *hosts = everywhere ? "on each node" : "on each such node";
+
+	if (key == SETUP_APPENDONLY)
+		return text_of(
+		    "unless it is a cache, %s, the master's last: «svipctl tune»", hosts);
+	return text_of("%s: «svipctl tune»", hosts);
+}
+
+/* Returns what must be true before the commands for a setting, or NULL. */
+static const char *
+name_condition(enum setup_key key)
+{
+	return key == SETUP_MIN_REPLICAS
+	           ? "only while that many replicas are connected, because writes fail otherwise"
+	           : NULL;
+}
+
 static void
 find_lack(const struct cause *c, enum setup_key key, int servers, int want, struct lack *l)
 {
 	const struct setup *setup = &c->report->snapshot->setup[c->index];
-	struct rule rule = rule_of(c->report, key);
+	struct recommendation rule = recommendation_get(c->set, key);
 	bool all_fit = true;
 
 	*l = (struct lack){ .all_fine = true, .one_value = true, .one_port = true };
-	if (rule.condition != NULL)
-		(void)append(l->remedy, "", text_of("%s:", rule.condition));
+	if (name_condition(key) != NULL)
+		(void)append(l->remedy, "", text_of("%s:", name_condition(key)));
 	for (int i = 0; i < servers && setup->id == c->conf->id; i++) {
 		int value = setup->value[key][i];
 		struct svip_host host =
@@ -185,10 +109,13 @@ find_lack(const struct cause *c, enum setup_key key, int servers, int want, stru
 		(void)append(l->where, ", ",
 		    l->n > 0 && value == l->value
 		        ? text_host(&host)
-		        : text_of("%s on %s", value_text(&rule, value), text_host(&host)));
+		        : text_of(
+		              "%s on %s", recommendation_format(&rule, value), text_host(&host)));
 		all_fit &= append(l->remedy, l->n > 0 ? "; " : " ",
-		    commands_text(c, key, host.name, host.port, value_text(&rule, want)));
-		l->all_fine &= is_fine(&rule, value);
+		    commands_text(
+		        c, key, host.name, host.port, recommendation_format(&rule, want)));
+		l->all_fine &= recommendation_accepts(&rule, value);
+		l->needs_tune |= is_for_tune(c, key, i, value);
 		l->one_value &= l->n == 0 || value == l->value;
 		l->one_port &= l->n == 0 || host.port == l->port;
 		l->value = value;
@@ -203,32 +130,31 @@ find_lack(const struct cause *c, enum setup_key key, int servers, int want, stru
 static bool
 compare(const struct cause *c, enum setup_key key, recommended_note *note, void *ctx)
 {
-	struct rule rule = rule_of(c->report, key);
+	struct recommendation rule = recommendation_get(c->set, key);
 	int servers = key < SETUP_REDIS_KEYS ? c->set->n_nodes : c->set->n_sentinels;
 	const int *value = c->report->snapshot->setup[c->index].value[key];
-	int want = wanted(&rule, value, servers);
+	int want = recommendation_choose_value(&rule, value, servers);
 	const char *remedy, *brief = NULL;
 	static struct lack l;
 
-	if (is_tolerated(&rule, value, servers))
+	if (recommendation_tolerates(&rule, value, servers))
 		return false;
 	find_lack(c, key, servers, want, &l);
 	if (l.n == 0 || note == NULL)
 		return l.n > 0;
 	remedy = l.remedy;
-	if (key == SETUP_APPENDONLY) /* a CONFIG REWRITE that comes too early can lose all data */
-		remedy =
-		    "unless it is a cache, follow \"Turn on the append-only file\" in OPERATE.md";
+	if (l.needs_tune)
+		remedy = advise_tune(key, l.n == servers);
 	else if (l.n > 1 && l.one_port)
 		brief = text_of("for each %s%s: %s", l.n == servers ? "host" : "of these hosts",
-		    rule.condition != NULL ? text_of(", %s", rule.condition) : "",
-		    commands_text(c, key, "HOST", l.port, value_text(&rule, want)));
+		    name_condition(key) != NULL ? text_of(", %s", name_condition(key)) : "",
+		    commands_text(c, key, "HOST", l.port, recommendation_format(&rule, want)));
 	note(ctx, name_of(key),
 	    text_of("%s: %s is %s, and not %s%s", c->conf->name, setup_name(key),
 	        l.n == servers && l.one_value
-	            ? text_of("%s on each host", value_text(&rule, l.value))
+	            ? text_of("%s on each host", recommendation_format(&rule, l.value))
 	            : l.where,
-	        value_text(&rule, want),
+	        recommendation_format(&rule, want),
 	        l.all_fine ? " as on the others" : text_of(": %s", rule.effect)),
 	    remedy, brief);
 	return true;

@@ -14,7 +14,7 @@ import netns
 import pytest
 from cluster import REDIS_LINES, SENTINEL_PORT, Instance, server_version
 from netns import eventually
-from resp import pairs
+from resp import Resp, pairs
 from tuning import format_tune, isolate, list_changed, list_left, own_etc, run_tune, tune
 
 pytestmark = [pytest.mark.ci, pytest.mark.root]
@@ -67,6 +67,38 @@ def snapshot(c, name):
     return (pairs(call(c, name, "CONFIG", "GET", "*")), {path: path.read_text() for path in files},
             master["failover-timeout"], master["down-after-milliseconds"],
             netns.run(c.hosts[name].ns, "cat", "/proc/sys/net/ipv4/ip_nonlocal_bind"))
+
+
+def list_notes(c, name):
+    rows = json.loads(c.svipctl(name, "-j", "check", timeout=30).stdout)["checks"]
+    return {row["name"]: row for row in rows if row.get("note")}
+
+
+def test_a_running_cluster_is_tuned_under_a_client_and_check_is_content(make_cluster):
+    c = make_cluster(down_after=3000, failover_timeout=180000, redis="repl-diskless-sync no\n")
+    noted = {name for name, row in list_notes(c, "h1").items()
+             if row["remedy_commands"] == ["svipctl tune"]}
+    assert noted >= {*TUNED, "down-after", "failover-timeout"}
+    run_ids = [call(c, name, "INFO", "server").split("run_id:")[1][:40] for name in c.nodes]
+    with Resp(VIP, 6379, ns=c.hosts["client"].ns, timeout=20) as client:
+        for name in "h3", "h2", "h1":
+            process = subprocess.Popen(isolate(c, name, format_tune(c, name, "--yes")),
+                                       stdout=subprocess.PIPE, text=True)
+            eventually(lambda: client.call("INCR", "n") and process.poll() is not None,
+                       "tune ends", every=0.002, patience=60)
+            assert process.returncode == 0, process.stdout.read()
+            before = snapshot(c, name)
+            assert tune(c, name)["changes"] == [] and snapshot(c, name) == before
+    assert not noted & set(list_notes(c, "h1"))
+    assert all(id in call(c, name, "INFO", "server") for id, name in zip(run_ids, c.nodes))
+    assert c.holders() == {"h1"} and c.epoch() == 0
+    written = call(c, "h1", "GET", "n")
+    for name in c.nodes:
+        c.power_off(name)
+    c.boot("h1", programs=False)
+    c.start_redis("h1")
+    eventually(lambda: call(c, "h1", "GET", "n") == written, "the append-only file has the data")
+    assert get(c, "h1", *TUNED) == TUNED
 
 
 def test_nothing_changes_without_consent(make_cluster):

@@ -331,7 +331,7 @@ def test_the_append_only_file_keeps_transactions_although_the_default_user_is_di
 def test_the_append_only_file_is_turned_on_and_a_crash_meanwhile_loses_nothing(make_cluster, product):
     c, h1, h2, h3 = begin(make_cluster, product, redis="")
     written = fill(c, "h1", "key")
-    assert '"Turn on the append-only file" in OPERATE.md' in " ".join(h1.sh("svipctl check || :").split())
+    assert "the master's last: svipctl tune" in " ".join(h1.sh("svipctl check || :").split())
     for host in h3, h2:
         host.repeats("Turn on the append-only file", says="^OK OK exit")
 

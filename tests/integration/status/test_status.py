@@ -14,6 +14,7 @@ from cluster import SENTINEL_PORT, Instance, program
 from configs import password
 from diagnoses import causes, flat, verdict
 from netns import eventually, ip, run
+from tuning import tune
 
 VIP, H1, H2, H3 = "10.77.0.50", "10.77.0.11", "10.77.0.12", "10.77.0.13"
 SLOW = {"down_after": 60000, "failover_timeout": 180000}  # Sentinel doesn't repair it while the test reads
@@ -178,6 +179,7 @@ def test_a_vip_that_no_client_reaches_is_not_ready(make_cluster):
 
 
 @pytest.mark.ci
+@pytest.mark.root
 def test_check_notes_what_differs_from_the_recommended_settings_with_commands_that_correct_it(make_cluster):
     c = make_cluster(down_after=3000, failover_timeout=180000, redis="repl-diskless-sync no\nrepl-diskless-sync-delay 0\n")
 
@@ -189,7 +191,11 @@ def test_check_notes_what_differs_from_the_recommended_settings_with_commands_th
 
     def correct(found):
         for command in (command for row in found.values() for command in row["remedy_commands"]):
-            assert run(c.hosts["h1"].ns, "sh", "-c", command).strip() == "OK", command
+            if command == "svipctl tune":
+                for name in reversed(c.nodes):
+                    tune(c, name)
+            else:
+                assert run(c.hosts["h1"].ns, "sh", "-c", command).strip() == "OK", command
 
     with c.redis("h1") as redis:
         ignore_errors = set(redis.call("CONFIG", "GET", "replica-ignore-disk-write-errors")[:1])  # Redis 6.2 lacks it
@@ -197,20 +203,17 @@ def test_check_notes_what_differs_from_the_recommended_settings_with_commands_th
     assert set(found) == {"appendonly", "min-replicas-to-write", "repl-diskless-sync", "repl-diskless-sync-delay", "down-after",
                           "crash-memcheck-enabled", "failover-timeout", "fence"} | ignore_errors
     assert "is yes on each host, and not no:" in found["crash-memcheck-enabled"]["detail"]
-    assert found["appendonly"]["remedy_commands"] == [] and "Turn on the append-only file" in found["appendonly"]["remedy"]
-    assert len(found["failover-timeout"]["remedy_commands"]) == 3
+    assert all(row["remedy_commands"] == ["svipctl tune"] for name, row in found.items() if name != "fence")
+    for name in c.nodes:
+        with c.redis(name, SENTINEL_PORT) as sentinel:
+            sentinel.call("SENTINEL", "SET", "mymaster", "quorum", 3)
     text = c.svipctl("h1", "check", timeout=30).stdout
     print(text)
     assert max(map(len, text.splitlines())) <= 80 and all(line.startswith("ok ") for line in text.split("\n\n")[0].splitlines()), text
-    assert text.count("SET mymaster failover-timeout") == text.count("SET min-replicas-to-write") == 1, text
-    once = re.search(r"for each host:\n(.* -h HOST .*\\\n.*10000)\n", text)[1]  # down-after-milliseconds, which needs two lines
+    once, = re.findall(r"for each host:\s+(.* -h HOST .* quorum 2)\n", text)
     for name in c.nodes:
         assert run(c.hosts["h1"].ns, "sh", "-c", once.replace("HOST", c.address(name))).strip() == "OK", once
-    assert "down-after" not in notes()
-    correct(found)
-    for name in c.nodes:
-        with c.redis(name) as redis:
-            redis.call("CONFIG", "SET", "appendonly", "yes")
+    correct({"appendonly": found["appendonly"]})
     with c.redis("h3") as redis, c.redis("h2") as locked, c.redis("h2", SENTINEL_PORT) as sentinel:
         assert set(notes()) == {"fence"}
         redis.call("CONFIG", "SET", "min-replicas-to-write", 0)
