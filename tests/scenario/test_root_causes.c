@@ -183,7 +183,7 @@ STORY(the_advice_for_a_busy_redis_changes_once_it_has_been_replaced)
 	SAYS(svipctl(A, "status"), "!6.2 or later");
 	run(20000);
 	for (int h = A; h <= C; h++)
-		SAYS(svipctl_status(h), "failover: *Redis on 10.0.0.11 is down or unresponsive");
+		SAYS(svipctl_status(h), "Redis on 10.0.0.11 is down or unresponsive*failover: ");
 	SAYS(svipctl(A, "check"), "!6.2 or later");
 	crash_redis(A);
 	run(12000);
@@ -503,6 +503,26 @@ SWEEP_BY(a_replica_that_cannot_synchronise_is_named_as_the_reason_for_too_few, 0
 		        why));
 		SAYS(svipctl_wait_ready(h, 2000),
 		    text("min-replicas-to-write is 1*the replica 10.0.0.13:6379 is %s", why));
+	}
+}
+
+/* 0: the replica crashes. 1: it hangs. */
+SWEEP_BY(a_replica_that_does_not_answer_is_named_as_the_reason_for_too_few, 0, 1, 1)
+{
+	start();
+	for (int h = A; h <= C; h++)
+		world->redis[h].min_replicas = 1;
+	if (at == 0)
+		crash_redis(C);
+	else
+		freeze_redis(C, true);
+	run(25000);
+	for (int h = A; h <= B; h++) {
+		SAYS(svipctl_status(h),
+		    "Redis on 10.0.0.13 is down or unresponsive, so *min-replicas-to-write is 1*"
+		    "next: on 10.0.0.13: svipctl status");
+		SAYS(svipctl_status(h), "!lower min-replicas");
+		SAYS(svipctl_wait_ready(h, 2000), "Redis on 10.0.0.13 is down or unresponsive");
 	}
 }
 
