@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The "failover:" lines of status. It only formats svipd's verdict. */
+#include <string.h>
+
 #include "field.h"
 #include "show.h"
 #include "util/text.h"
@@ -7,12 +9,26 @@
 /* At most this many instances get a line each. With more instances, a summary line is added. */
 enum { LINES_MAX = 8 };
 
+/* Returns the reason for a verdict, or a pointer to the problem above that has the same words. */
+static const char *
+shorten_reason(const json_t *answer, const char *why)
+{
+	const json_t *problem;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "problems"), i, problem) {
+		if (i < PROBLEMS_MAX && strstr(field_text(problem, "text", ""), why) != NULL)
+			return "see above";
+	}
+	return why;
+}
+
 const char *
-show_failover_text(const json_t *in)
+show_failover_text(const json_t *answer, const json_t *in)
 {
 	const json_t *f = json_object_get(in, "failover");
 	long long n = field_int(f, "replicas_in_sync", 0), ms = field_int(f, "takeover_ms", -1);
-	const char *why = field_text(f, "text", "?"), *works;
+	const char *why = shorten_reason(answer, field_text(f, "text", "?")), *works;
 
 	if (!json_is_object(f))
 		return NULL;
@@ -37,7 +53,7 @@ show_failover(const struct out *o, const json_t *a)
 	const json_t *all = json_object_get(a, "instances"), *in;
 	size_t i, n = json_array_size(all), ready = 0, unknown = 0, lines = 0;
 
-	if (show_failover_text(json_array_get(all, 0)) == NULL)
+	if (show_failover_text(a, json_array_get(all, 0)) == NULL)
 		return;
 	json_array_foreach(all, i, in) {
 		const json_t *f = json_object_get(in, "failover");
@@ -50,7 +66,7 @@ show_failover(const struct out *o, const json_t *a)
 			continue;
 		out_wrap(o, OUT_PLAIN, "failover: ",
 		    text_of("%s%s", n > 1 ? text_of("%s: ", field_text(in, "name", "?")) : "",
-		        show_failover_text(in) ?: "?"));
+		        show_failover_text(a, in) ?: "?"));
 	}
 	if (n > LINES_MAX)
 		out_wrap(o, OUT_PLAIN, "failover: ",

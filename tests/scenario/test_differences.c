@@ -54,7 +54,7 @@ SWEEP_BY(small_replicas_are_named_and_refuse_a_handover_until_they_are_repaired,
 	start_with_small_replicas(at);
 	SAYS(svipctl_handover(A, "now"), FAILURE "*has maxmemory 4.8 MB*CONFIG SET maxmemory 0");
 	run(NOTICE_MS);
-	all_say("failover: NOT READY: the replica 10.0.0.1?:6379 has maxmemory 4.8 MB");
+	all_say("the replica 10.0.0.1?:6379 has maxmemory 4.8 MB*failover: NOT READY");
 	SAYS(svipctl_health(A), at ? "WARNING*keys would be evicted" : "WARNING*writes would fail");
 	SAYS(svipctl_members(B), "no: maxmemory*no: maxmemory");
 	for (int h = A; h <= C; h++)
@@ -125,7 +125,7 @@ STORY(without_auto_failover_one_small_replica_is_enough_for_not_ready)
 	start(.keys = KEYS, .manual = true);
 	shrink(C, false);
 	run(NOTICE_MS);
-	all_say("failover: NOT READY: the replica 10.0.0.13:6379 has maxmemory");
+	all_say("the replica 10.0.0.13:6379 has maxmemory*failover: NOT READY");
 	tell_redis(C, "CONFIG SET replica-priority 0");
 	run(2 * NOTICE_MS);
 	is_silent();
@@ -196,7 +196,8 @@ STORY(a_full_cache_is_silent_unless_a_replica_cannot_evict)
 	tell_redis(B, "CONFIG SET maxmemory-policy noeviction");
 	tell_redis(C, "CONFIG SET maxmemory-policy noeviction");
 	run(NOTICE_MS);
-	all_say("NOT READY*has maxmemory-policy noeviction, but the master has allkeys-lru");
+	all_say(
+	    "has maxmemory-policy noeviction, but the master has allkeys-lru*failover: NOT READY");
 	SAYS(svipctl_handover(A, "now"), FAILURE "*CONFIG SET maxmemory-policy allkeys-lru");
 }
 
@@ -238,7 +239,7 @@ STORY(replicas_that_could_not_take_the_clients_refuse_a_handover_until_they_can)
 	is_silent();
 	world->redis[A].clients = 300;
 	run(NOTICE_MS);
-	all_say("NOT READY*has maxclients 100, but the master has 300 clients");
+	all_say("has maxclients 100, but the master has 300 clients*failover: NOT READY");
 	SAYS(svipctl_members(B), "no: maxclients*no: maxclients");
 	SAYS(svipctl_handover(A, "now"), FAILURE "*CONFIG SET maxclients 10000");
 	tell_redis(B, "CONFIG SET maxclients 10000");
@@ -308,7 +309,7 @@ STORY(all_nodes_agree_that_numbered_servers_cannot_take_over)
 {
 	start_numbered_servers(NULL);
 	run(2 * NOTICE_MS);
-	all_say("NOT READY*has port 638?, but the master has 6379");
+	all_say("has port 638?, but the master has 6379*failover: NOT READY");
 }
 
 /* ---- warnings and notes ---- */
@@ -559,11 +560,11 @@ STORY(replicas_that_a_failover_could_not_query_show_beforehand)
 	refuse(C, REDIS_PORT, BY_SVIPD, "INFO", NOPERM);
 	run(30000);
 	SAYS(svipctl_status(A),
-	    "failover: degraded*cannot query the replica 10.0.0.13:6379: NOPERM");
+	    "cannot query the replica 10.0.0.13:6379: NOPERM*failover: degraded");
 	SAYS(svipctl_members(A), "yes*no: unreachable");
 	refuse(B, REDIS_PORT, BY_SVIPD, "INFO", NOPERM);
 	run(30000);
-	SAYS(svipctl_status(A), "failover: NOT READY*cannot query the replica");
+	SAYS(svipctl_status(A), "cannot query the replica*failover: NOT READY");
 	SAYS(svipctl_wait_ready(A, 6000), "replica-unreachable");
 	crash_redis(A);
 	run(10000);
@@ -575,7 +576,7 @@ STORY(a_replicas_own_min_replicas_to_write_shows_beforehand)
 	start();
 	tell_redis(C, "CONFIG SET min-replicas-to-write 2");
 	run(30000);
-	all_say("degraded*10.0.0.13:6379 has min-replicas-to-write 2");
+	all_say("10.0.0.13:6379 has min-replicas-to-write 2*failover: degraded");
 }
 
 STORY(health_is_not_ok_beside_not_ready)

@@ -401,7 +401,7 @@ SWEEP_BY(a_promise_that_needs_steering_allows_for_the_wait_for_a_better_master, 
 
 	start(.down_after_ms = at, .keys = 10000);
 	make_both_replicas_worse();
-	SAYS(svipctl_status(A), steers ? "failover: degraded" : "failover: NOT READY*maxmemory");
+	SAYS(svipctl_status(A), steers ? "failover: degraded" : "maxmemory*failover: NOT READY");
 	crash_redis(A);
 	expect(12000, steers ? "host.B takes the VIP" : "host.C takes the VIP");
 	CHECK((count(STEER) > 0) == steers);
@@ -567,7 +567,7 @@ STORY(a_replica_that_rejects_the_login_is_no_target_of_a_handover)
 	SAYS(svipctl_handover(A, "now"), FAILURE "*rejects the login*requirepass");
 	run(30000);
 	hands_off();
-	SAYS(svipctl_status(A), "NOT READY*rejects the login");
+	SAYS(svipctl_status(A), "rejects the login*failover: NOT READY");
 	SAYS(svipctl_status(A), "!cannot query");
 	permit(C);
 	run(3000);

@@ -311,7 +311,7 @@ SWEEP_BY(with_a_short_timeout_status_does_not_count_on_steering_past_an_obstacle
 	lower_maxmemory(C);
 	run(NOTICE_MS);
 	SAYS(
-	    svipctl_status(A), at == 5000 ? "failover: NOT READY*10.0.0.13" : "failover: degraded");
+	    svipctl_status(A), at == 5000 ? "10.0.0.13*failover: NOT READY" : "failover: degraded");
 }
 
 STORY(a_short_timeout_raises_no_alarm_during_maintenance)
@@ -403,7 +403,7 @@ STORY(members_says_no_if_min_replicas_to_write_allows_no_takeover)
 	for (int h = A; h <= C; h++)
 		world->redis[h].min_replicas = 2;
 	run(NOTICE_MS);
-	SAYS(svipctl_status(A), "NOT READY*min-replicas-to-write is 2");
+	SAYS(svipctl_status(A), "min-replicas-to-write is 2*failover: NOT READY");
 	members_say(A, B, "min-replicas");
 	move_master(HANDOVER); /* the old master counts as a replica then */
 }

@@ -83,7 +83,8 @@ def test_a_quorum_of_all_sentinels(cluster):
     c = cluster
     sentinels(c, "SET", "mymaster", "quorum", "3")
     assert answers(reported(c, "sentinel-quorum", "SENTINEL SET mymaster quorum 2"))[:2] in ((False, True), (False, None))
-    assert "failover: NOT READY: if the master's host failed, Sentinel could not fail over" in flat(c.svipctl("h2", "status"))
+    said = flat(c.svipctl("h2", "status"))
+    assert said.count("if the master's host failed, Sentinel could not fail over") == 1 and "failover: NOT READY: see above" in said
     assert 'svipd_vip_failover_ready{vip="mymaster"} 0' in c.svipctl("h1", "metrics").stdout
     sentinels(c, "SET", "mymaster", "quorum", "2")
     wait_ready(c)
