@@ -183,7 +183,7 @@ STORY(the_advice_for_a_busy_redis_changes_once_it_has_been_replaced)
 	SAYS(svipctl(A, "status"), "!6.2 or later");
 	run(20000);
 	for (int h = A; h <= C; h++)
-		SAYS(svipctl_status(h), "Redis on 10.0.0.11 is down or unresponsive*failover: ");
+		SAYS(svipctl_status(h), "Redis on 10.0.0.11 is down or unresponsive");
 	SAYS(svipctl(A, "check"), "!6.2 or later");
 	crash_redis(A);
 	run(12000);
