@@ -123,7 +123,7 @@ tune_timeout(
 	                      recommendation_format(&rule, own), wanted, rule.effect, rule.price }))
 		why = set_value(&all->conn[m->sentinel], m->master, key, wanted);
 	(void)tune_end(t, why,
-	    "let Sentinel write its file, and give the login in svipd.conf +sentinel|set; " TUNE_AGAIN);
+	    "let Sentinel write its file, and give the login in svipd.conf '+sentinel|set'; " TUNE_AGAIN);
 }
 
 static void

@@ -220,6 +220,6 @@ tune_server_open(struct tune *t, struct tune_server *s, const struct set_instanc
 	why = tune_connect(&s->conn, set_redis_auth(t->set, in), &in->redis) ?: identify(t, s);
 	if (why != NULL)
 		tune_leave(t, s->name, NULL, why,
-		    "make sure that it runs, and that the login in svipd.conf has +info +config|get +config|set; " TUNE_AGAIN);
+		    "make sure that it runs, and that the login in svipd.conf has +info '+config|get' '+config|set'; " TUNE_AGAIN);
 	return why == NULL;
 }

@@ -178,12 +178,19 @@ def each_alert_names_the_first_command_of_its_runbook_entry() -> Iterator[str]:
             yield f"{alert}: alerts.yml names {named and named[0]}, but RUNBOOK.md begins with {first and first[0]}"
 
 
+def acl_rules_in_advice_are_quoted() -> Iterator[str]:
+    """In a shell, an unquoted +config|get is a pipe, and grants all of CONFIG."""
+    for path in (PAGES["RUNBOOK.md"], *sorted(TOP.glob("src/*/*.[ch]"))):
+        for rule in re.finditer(r"(?m)^(?!\s*/?\* ).*?(?<!')(\+[a-z]+\|[a-z-]+)(?![`a-z-])", read(path)):
+            yield f"{place(path, rule)}: {rule[1]} lacks quotes"
+
+
 def main() -> int:
     checks = (links_lead_to_files_and_headings, sections_that_are_cited_by_name_exist, procedures_that_advice_names_exist,
               every_page_is_installed_and_linked_from_the_readme,
               the_lists_of_keys_match_the_source, the_tables_of_codes_match_the_source, the_table_of_metrics_matches_the_source,
               the_fields_and_steps_of_the_status_are_listed, the_rates_and_exceptions_of_the_search_match_the_source,
-              each_alert_names_the_first_command_of_its_runbook_entry)
+              each_alert_names_the_first_command_of_its_runbook_entry, acl_rules_in_advice_are_quoted)
     if Path("config.status").exists():
         checks += (links_work_in_the_installed_manual,)
     status = 0
