@@ -228,7 +228,7 @@ def test_connections_are_not_tracked_for_svipds_sake(cluster):
         return int(netns.run(cluster.hosts["h1"].ns, "cat", "/proc/sys/net/netfilter/nf_conntrack_count"))
 
     assert "no address translation" in row()["detail"]
-    assert "ct " not in fence_of(cluster, "h1") and tracked() == 0
+    assert "ct" not in fence_of(cluster, "h1").split() and tracked() == 0
     publish(cluster, "h1")
     wait_fenced(cluster, "h1")
     with Servers(cluster, "h1"):

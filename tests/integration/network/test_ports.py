@@ -141,7 +141,7 @@ def test_only_the_ports_of_its_own_redis_answer_at_a_vip(make_cluster):
     assert [i["ports"] for i in c.status("h1")["instances"]] == [[6379], [6380]]
     assert "ports:    other: only 6380 is open at the VIP\n" in c.svipctl("h1", "status").stdout
     assert "only 6379 is open" in c.svipctl("h1", "status", "mymaster").stdout
-    assert "ct " not in netns.run(c.hosts["h1"].ns, "nft", "list", "ruleset").replace("reject ", "")
+    assert "ct" not in netns.run(c.hosts["h1"].ns, "nft", "list", "ruleset").split()  # which would turn conntrack on
 
 
 @pytest.mark.ci
