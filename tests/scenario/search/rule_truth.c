@@ -62,7 +62,7 @@ excuse_denial(const struct takeover *t)
 	EACH_HOST(h)
 	{
 		if (world->host[h].running &&
-		    !events_touched(BIT(POWER_LOSS), BIT(h), t->last_served, t->at))
+		    !events_touched(HOST_DOWN, BIT(h), t->last_served, t->at))
 			return NO_EXCEPTION;
 	}
 	return t->source_lost_data ? LOST_AT_BOOT : NO_EXCEPTION;
