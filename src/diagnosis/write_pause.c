@@ -37,12 +37,10 @@ write_pause_left_ms(const struct report *r, int instance)
 }
 
 static const char *
-guard_next(const struct cause *c, enum protect_reason reason)
+guard_next(enum protect_reason reason)
 {
 	switch (reason) {
 	case PROTECT_ALONE:
-		if (c->core->conf.hold_on_quorum_loss && core_holds(c->core, c->in))
-			return "bring the other hosts or Sentinels back, or repair this host's network; at the latest, writes resume after two thirds of Sentinel's down-after-milliseconds";
 		return "bring the other hosts or Sentinels back, or repair this host's network, because this node cannot hold the VIP without them; " WRITE_PAUSE_END;
 	case PROTECT_SUSPECT:
 		return "wait a few seconds: svipd resumes writes, or fails over to that replica";
@@ -71,7 +69,7 @@ cause_writes_paused(struct cause *c)
 		    HANDOVER_PAUSE_MAX_MS / 1000);
 	} else if (p.guard > now) {
 		why = protect_text(reason);
-		cause_next(c, "%s", guard_next(c, reason));
+		cause_next(c, "%s", guard_next(reason));
 		if (reason != PROTECT_MOVING)
 			c->severity = CAUSE_CRITICAL;
 	} else if (p.sentinel > now) {
