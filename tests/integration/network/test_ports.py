@@ -14,7 +14,7 @@ import netns
 import pytest
 from certificates import Authority, block
 from cluster import SENTINEL_PORT, Cluster, Instance
-from nat import container, publish, wait_fenced
+from nat import container, publish
 from netns import eventually, inside, ip
 from preload import no_asan, preload
 from resp import Resp
@@ -307,9 +307,9 @@ def test_a_reload_closes_a_port_and_status_warns_while_it_has_connections(make_c
 @pytest.mark.ports(7001)
 def test_a_published_port_counts_by_its_number_at_the_vip(make_cluster):
     """7001 and 7002 both lead to the container's port 7000."""
-    c = make_cluster(hosts=1, instances=BOTH)
+    c = make_cluster(hosts=1, instances=BOTH, start=False)
     publish(c, "h1")
-    wait_fenced(c, "h1")
+    started(c)
     with listen(container(c, "h1"), 7000) as server, connect(c, VIP, 7001) as old:
         for vip in VIP, VIP6:
             assert [knock(c, vip, port) for port in (7001, 7002)] == [OPEN, REFUSED]
@@ -343,6 +343,19 @@ def test_an_upgrade_host_by_host_and_back_keeps_the_lease_and_reports_no_differe
         restart(c)
         assert [knock(c, VIP, port) for port in (WEB, SENTINEL_PORT)] == [REFUSED, REFUSED]
     assert not seen[6379][REFUSED] and c.observer.moves(VIP) == ["h1"], seen
+
+
+@pytest.mark.ci
+def test_the_ports_of_a_thousand_vips_fit_into_the_tables(make_cluster):
+    c = make_cluster(hosts=1, lease=4.0)
+    more = [Instance(f"m{i}", 10000 + i, [f"10.78.{i // 250}.{1 + i % 250}", f"fd78::{i + 1:x}"]) for i in range(1000)]
+    c.ports = "{ 22, 443 }"
+    c.write_config("h1", c.config(c.instances + more))
+    assert c.svipctl("h1", "reload").returncode == 0
+    eventually(lambda: c.instance("h1", more[-1])["ports"] == [22, 443, 10999], "the tables have been made")
+    assert "fd78::3e8 . 10999" in netns.run(c.hosts["h1"].ns, "nft", "list", "set", "inet", "svipd-test", "ports6")
+    eventually(lambda: [knock(c, VIP, port) for port in (6379, SENTINEL_PORT)] == [OPEN, REFUSED], c.describe)
+    assert c.observer.moves(VIP) == ["h1"]
 
 
 # ---- other programs, and other kernels ----
