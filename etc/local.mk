@@ -32,7 +32,8 @@ dist_ansible_DATA = \
 	%D%/ansible/inventory.yml \
 	%D%/ansible/reboot.yml \
 	%D%/ansible/remove.yml \
-	%D%/ansible/rollback.yml
+	%D%/ansible/rollback.yml \
+	%D%/ansible/tune.yml
 role_defaultsdir = $(examplesdir)/ansible/roles/svipd/defaults
 dist_role_defaults_DATA = %D%/ansible/roles/svipd/defaults/main.yml
 role_filesdir = $(examplesdir)/ansible/roles/svipd/files
