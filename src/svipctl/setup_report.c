@@ -105,7 +105,7 @@ print_copy_step(const struct generate_found *f, const struct setup_files *files)
 	}
 	printf(
 	    "# on this host: check the files, and copy them to each node that has no other key;\n"
-	    "# if root can't log in there, see \"Copy the files with sudo\" in README.md\n");
+	    "# if root can't log in there, see \"With sudo\" in README.md\n");
 	printf("svipd -t%s && (for host in", format_file_option(files));
 	for (int i = 0; i < f->n_nodes; i++) {
 		if (!generate_is_local(&f->node[i]))
@@ -129,7 +129,12 @@ print_steps(const struct generate_found *f, const struct setup_files *files)
 	printf("\nIf keepalived or a script manages the VIP today, stop here, and begin with the\n"
 	       "dry run in MIGRATE.md. Otherwise paste these steps as root, one at a time.\n\n");
 	print_copy_step(f, files);
-	putchar('\n');
+	printf(
+	    "\n# on every node, the master's last: apply the recommended settings; it asks first\n"
+	    "svipctl tune%s\n\n",
+	    strcmp(files->directory, SERVICE_DIRECTORY) == 0
+	        ? ""
+	        : text_of(" -f %s", text_shell(text_of("%s/svipd.conf", files->directory))));
 	if (f->n_nodes > 1)
 		printf(
 		    "# Once svipd runs, a restart of the master's Redis, a reboot or a stop of svipd moves\n"

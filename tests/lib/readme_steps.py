@@ -8,9 +8,12 @@ import select
 import shlex
 import shutil
 import subprocess
+import time
+from concurrent.futures import ThreadPoolExecutor
 
 from cluster import REPO, Cluster
 from netns import eventually
+from resp import Resp
 from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, Server, add_missing_libraries, built, write
 
 SSH = '#!/bin/sh\nhost=$1; shift; echo "$* <input" >"/root/$host.command"; cat >"/root/$host.input"\n'  # the test delivers these
@@ -21,9 +24,10 @@ def here(text):
     return text.replace("10.0.0.", "10.77.0.")
 
 
-def at_a_terminal(host, block, *prompts, passwords=PASSWORDS, status=0, login=""):
+def at_a_terminal(host, block, *prompts, passwords=PASSWORDS, status=0, login="", confirmations=0):
     """Pastes a block into an interactive bash, and types each password once its prompt is there. The terminal must not
-    show them. `login` is an ssh command that starts that bash. Returns what the terminal has shown."""
+    show them. `login` is an ssh command that starts that bash. After the passwords, it answers so many
+    questions with yes. Returns what the terminal has shown."""
     ours, its = pty.openpty()
     shown = b""
 
@@ -45,6 +49,9 @@ def at_a_terminal(host, block, *prompts, passwords=PASSWORDS, status=0, login=""
             for what in prompts:
                 seen += waits_for(f"(?<!')Password of {what}.*: ").end()
                 os.write(ours, passwords[what].encode() + b"\n")
+            for _ in range(confirmations):
+                seen += waits_for(r"\[y/N\] ").end()
+                os.write(ours, b"y\n")
             assert int(waits_for(r"status (\d+)\s")[1]) == status, shown.decode()
             assert not any(password and password.encode() in shown for password in passwords.values()), shown
             os.write(ours, b"exit\n")
@@ -56,11 +63,37 @@ def at_a_terminal(host, block, *prompts, passwords=PASSWORDS, status=0, login=""
             os.close(its)
 
 
-def read_steps() -> list[str]:
-    """Returns the six steps of the README, with the addresses of the test hosts."""
+def read_pastes() -> list[str]:
+    """Returns the ten steps of the README, with the addresses of the test hosts."""
     readme = (REPO / "README.md").read_text()
-    block = re.search(r"^```\n(# 1\. on every host.*?)^```", readme, re.S | re.M)[1]
-    return re.split(r"^# \d\. .*\n", here(block), flags=re.M)[1:]
+    block = re.search(r"^```\n(# 1\. .*?)^```", readme, re.S | re.M)[1]
+    return re.split(r"^# \d+\. .*\n", here(block), flags=re.M)[1:]
+
+
+def read_steps() -> list[str]:
+    """Returns what one types on each host without ssh, as under "With sudo", from the package to the
+    first handover. It leaves out `svipctl tune`."""
+    _, setup, copy, *_ = read_pastes()
+    return ["apt install ./svipd_*.deb", setup, copy, "service svipd start",
+            "svipctl wait-ready\nsvipctl members\n", "svipctl wait-ready && svipctl handover"]
+
+
+class Application:
+    """Writes at a master's own address, over one connection. Any error or timeout is a failure."""
+
+    def __init__(self, c, name):
+        self.link = Resp(c.address(name), 6379, ns=c.hosts["client"].ns, timeout=10)
+        self.link.call("AUTH", REDIS_PASSWORD)
+        self.requests = 0
+
+    def write_while(self, action, *args):
+        with self.link, ThreadPoolExecutor(1) as pool:
+            running = pool.submit(action, *args)
+            while not running.done():
+                self.requests += 1
+                assert self.link.call("INCR", "requests") == self.requests
+                time.sleep(0.05)
+            return running.result()
 
 
 def install_package(hosts: dict[str, Server], package: str | os.PathLike) -> None:
@@ -102,20 +135,23 @@ def set_up_first_host(hosts: dict[str, Server], passwords: dict[str, str] = PASS
     return at_a_terminal(hosts["h1"], read_steps()[1], *prompts, passwords=passwords)
 
 
-def copy_and_start(c: Cluster, hosts: dict[str, Server]) -> None:
-    """Steps 3 and 4."""
+def copy_and_start(c: Cluster, hosts: dict[str, Server], tune: bool = False) -> None:
+    """Copies the files, and starts svipd."""
     copy, start = read_steps()[2:4]
     copy_to_others(c, hosts, copy)
+    for host in reversed(hosts.values()) if tune else ():
+        at_a_terminal(host, "svipctl tune", confirmations=1)
     for host in hosts.values():
         at_a_terminal(host, start)
 
 
-def follow_the_readme(c, hosts, package, passwords=PASSWORDS):
-    """Steps 1 to 5; returns the command of step 6. `package` is as for install_package()."""
+def follow_the_readme(c, hosts, package, passwords=PASSWORDS, tune=False):
+    """Steps 1 to 5, of which step 4 is optional; returns the command for a handover.
+    `package` is as for install_package()."""
     look, handover = read_steps()[4:]
     install_package(hosts, package)
     set_up_first_host(hosts, passwords)
-    copy_and_start(c, hosts)
+    copy_and_start(c, hosts, tune)
     at_a_terminal(hosts["h2"], f"(set -e\n{look})")
     return handover
 

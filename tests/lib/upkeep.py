@@ -73,6 +73,7 @@ def start_new_svipd(source: Host, new: Host) -> None:
     """Steps 6 and 7 of "Replace a host"."""
     variables = f"NEW={new.host.ip4}"
     copy_files(source, new, lambda: source.follows("Replace a host", 3, variables=variables))
+    new.type("svipctl tune", own={"tune": "tune --yes"}, status="0|3")
     new.follows("Replace a host", 4)
 
 

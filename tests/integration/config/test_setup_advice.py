@@ -117,7 +117,7 @@ def test_too_many_nodes_get_the_limit_and_a_way_out(make_cluster):
 
 def test_the_steps_warn_of_the_masters_own_address_before_svipd_starts(make_cluster):
     _, setup = start_servers(make_cluster)
-    _, start, _, handover = setup.run().stdout.partition("one at a time.\n\n")[2].split("\n\n")
+    _, _, start, _, handover = setup.run().stdout.partition("one at a time.\n\n")[2].split("\n\n")
     assert re.search("own address then refuses writes.*\nsvipd -f", start, re.S)
     assert re.search("point all applications at the VIP.*svipctl handover", handover, re.S)
 

@@ -97,24 +97,17 @@ def recognise_product(host):
 
 
 def set_up_servers(source, new, recognised, own=None):
-    """Steps 2 to 4 of "Replace a host", after the installation, with each block that they link to.
+    """Steps 2 to 4 of "Replace a host", after the installation.
 
     `recognised` is the value of $R in the shell that the operator has opened before.
     """
     step = re.search("Install the packages(.*?)```", read_section("Replace a host"), re.S)[1]
-    headings = {"keep-the-system-from-restarting-redis": "Keep the system from restarting Redis",
-                "make-a-crash-short": "Make a crash short"}
-    for link in re.findall(r"#([\w-]+)\)", step):
-        if link == "how-to-use-the-commands-on-this-page":
-            recognised = recognise_product(new)
-        else:
-            new.follows(headings[link], variables=f"R={recognised}")
+    if "#how-to-use-the-commands-on-this-page" in step:
+        recognised = recognise_product(new)
     new.follows("Replace a host", variables=f"R={recognised}")
     variables = f"NEW={new.host.ip4}"
     copy_files(source, new, lambda: source.follows("Replace a host", 1, variables=variables))
     new.follows("Replace a host", 2, own=own)
-    assert new.core_limit() == "1"
-    assert f'"{new.product}"' in new.sh("cat /etc/apt/apt.conf.d/51keep-*")
 
 
 def test_a_bare_machine_replaces_a_host_with_valkey(make_cluster):
@@ -134,6 +127,7 @@ def test_a_bare_machine_replaces_a_host_with_valkey(make_cluster):
                   variables=f"NEW={c.address('h4')}")
     start_new_svipd(h2, new)
     forget_address(h1, c.address("h3"), [h1, h2])
+    assert '"valkey"' in new.sh("cat /etc/apt/apt.conf.d/51keep-*")
     cure(new, notes(new))
     check_new_member(new)
     restart_cluster(c, [h1, h2, new])

@@ -185,6 +185,7 @@ dbfilename=$rdb appendonly=yes appendfilename=$aof appenddirname=appendonlydir
 """
 # These change nothing, or remove only what the block has begun to write, so they may follow a failure.
 HARMLESS = r"svipctl members|podman exec svipd svipctl wait-ready|jq .*|ls -lA|rm -rf /copy|rm -f (/copy/new|\S+\.part)"
+HARMLESS += r"|(ssh \S+|sh -c) .*; svipctl tune --dry-run; }|\[ -z .*"  # the README's last step
 # Each line of these blocks is an alternative to the others.
 ALTERNATIVES = "./bootstrap demo", "ufw allow"
 
@@ -196,7 +197,7 @@ def command_blocks():
             block = textwrap.dedent(block)
             is_for_shell = language == "sh" or not language and re.match(r"# 1\.|\./|svip(d|ctl) |system|apt", block)
             if is_for_shell and not block.startswith(("#!", *ALTERNATIVES)):
-                yield from ((page.name, step) for step in re.split(r"^# \d\. .*\n", block, flags=re.M) if step)
+                yield from ((page.name, step) for step in re.split(r"^# \d+\. .*\n", block, flags=re.M) if step)
 
 
 def paste(directory, block, failing=""):

@@ -15,8 +15,9 @@ from procedures import read_section
 from prose import unwrap_prose
 from resp import Resp
 from servers import built, needs_systemd, recipes
+from tuning import isolate, list_left, tune
 
-ADD, GO_BACK = recipes("COMPATIBILITY.md", "Add only the VIP to bind")
+GO_BACK, = recipes("COMPATIBILITY.md", "Add only the VIP to bind")
 LIST_SOCKETS = re.search(r"`(ss .*?)`", unwrap_prose((REPO / "doc/COMPATIBILITY.md").read_text()))[1]
 VIPS = ("10.77.0.50", "fd77::50")
 
@@ -24,13 +25,12 @@ pytestmark = [pytest.mark.soak, pytest.mark.root, needs_systemd]
 
 
 class TwoNetworks(Cluster):
-    """Each host also has eth1, and its own /etc/sysctl.d. Redis has no password, so only `bind` keeps the second network out."""
+    """Each host also has eth1, and its own /etc. Redis has no password, so only `bind` keeps the second network out."""
 
     def up(self):
         super().up()
         ip("link add br1 type bridge", "link set br1 up", ns=self.switch)
         for name, host in self.hosts.items():
-            (host.dir / "sysctl.d").mkdir()
             ip(f"link add {name}b type veth peer name eth1 netns {host.ns}", f"link set {name}b master br1 up", ns=self.switch)
             four, six = self.get_second_addresses(name)
             ip("link set eth1 up", f"addr add {four}/24 dev eth1", f"addr add {six}/64 dev eth1 nodad", ns=host.ns)
@@ -44,12 +44,9 @@ class TwoNetworks(Cluster):
         super().start_redis(name, instance)
 
     def run_script(self, name, script):
-        """Returns the status and the output. The script sees the host's network and sysctl.d, and not those of this machine."""
-        host = self.hosts[name]
-        mount = f'mount --bind {host.dir}/sysctl.d /etc/sysctl.d && exec bash -c "$0"'
-        with netns.inside(host.ns):
-            done = subprocess.run(["unshare", "-m", "sh", "-c", mount, script], env={**os.environ, "R": server("cli").removesuffix("-cli")},
-                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=30)
+        """Returns the status and the output. The script sees the host's network and /etc, and not those of this machine."""
+        done = subprocess.run(isolate(self, name, script), env={**os.environ, "R": server("cli").removesuffix("-cli")},
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=30)
         return done.returncode, done.stdout
 
     def clear_sysctls(self, name):
@@ -58,8 +55,7 @@ class TwoNetworks(Cluster):
                 Path(f"/proc/sys/net/{family}/ip_nonlocal_bind").write_text("0")
 
     def remove_sysctl_files(self, name):
-        for file in (self.hosts[name].dir / "sysctl.d").iterdir():
-            file.unlink()
+        assert self.run_script(name, "rm -f /etc/sysctl.d/90-redis-vip-*") == (0, "")
 
     def boot(self, name, programs=True):
         """The prefixes keep systemd-sysctl from applying this machine's other settings, some of which are not per namespace."""
@@ -69,10 +65,16 @@ class TwoNetworks(Cluster):
         super().boot(name, programs)
 
 
-def add_vips(c, name, vips=VIPS):
-    for vip in vips:
-        status, said = c.run_script(name, ADD.replace("10.0.0.50", vip))
-        assert status == 0, said
+def add_vips(c, name):
+    """The VIP of the family that Redis does not use yet is added by hand, as the page says."""
+    other, = (vip for vip in VIPS if (":" in vip) != (c.family == 6))
+    left = list_left(tune(c, name, "--cache"))
+    bind = call(c, name, "CONFIG", "GET", "bind")[1]
+    assert ("another network" in left.get("bind", "")) == (other not in bind), left
+    if other not in bind:
+        call(c, name, "CONFIG", "SET", "bind", f"{bind} -{other}")
+        call(c, name, "CONFIG", "REWRITE")
+        assert "bind" not in list_left(tune(c, name, "--cache"))
 
 
 def go_back(c, name, address):
@@ -113,7 +115,7 @@ def check_narrow(c, name):
     assert list_listeners(c, name) == {c.address(name), "127.0.0.1", *VIPS}
     assert probe_second_network(c, name) == [False, False]
     saved = re.findall(r"^bind (.*)", (c.hosts[name].dir / "redis-6379.d/redis.conf").read_text(), re.M)
-    assert saved == [f"{c.address(name)} 127.0.0.1 -{VIPS[0]} -{VIPS[1]}"]
+    assert saved in ([f"{c.address(name)} 127.0.0.1 -{a} -{b}"] for a, b in (VIPS, VIPS[::-1]))
     wait_for_refusal(c, name, None)
 
 
@@ -149,13 +151,11 @@ def open_and_go_back(c, name):
     call(c, name, "CONFIG", "REWRITE")
     c.clear_sysctls(name)
     c.remove_sysctl_files(name)
-    status, said = c.run_script(name, ADD.replace("10.0.0.50", VIPS[0]))
-    assert status != 0 and "Redis listens at all addresses" in said, said
     status, said = go_back(c, name, c.address("client"))
     assert status != 0 and "Failed to bind" in said, said
     assert probe_second_network(c, name) == [True, True]
 
-    assert go_back(c, name, c.address(name)) == (0, "OK\n")
+    assert go_back(c, name, c.address(name)) == (0, "OK\nOK\n")
     add_vips(c, name)
     check_narrow(c, name)
 
@@ -185,9 +185,8 @@ def boot_without_sysctl(c, name, master):
     c.boot(name)
     c.wait_replicas(master, patience=60)
     assert list_listeners(c, name) == {c.address(name), "127.0.0.1"}
-    for vip in VIPS:  # Each family has its own sysctl, so this repairs one VIP at a time.
-        wait_for_refusal(c, name, vip)
-        add_vips(c, name, [vip])
+    wait_for_refusal(c, name, VIPS[0])
+    add_vips(c, name)
     check_narrow(c, name)
 
 
@@ -218,15 +217,13 @@ def test_redis_serves_the_vips_and_stays_off_a_second_network(make_cluster, monk
 
 
 def test_a_new_machine_with_a_copied_bind_listens_at_the_vips_after_replace_a_host(make_cluster):
-    """Takes the two actions of step 4 in the order of the page."""
     c = make_cluster(kind=TwoNetworks, instances=[Instance(vips=VIPS)])
     add_vips(c, "h3")
     c.power_off("h3")
     c.remove_sysctl_files("h3")
     c.boot("h3", programs=False)
-    actions = {"#add-only-the-vip-to-bind": add_vips, "systemctl start": TwoNetworks.start_redis}
-    step = read_section("Replace a host").split("\n4. ")[1].split("\n5. ")[0]
-    for words in sorted(actions, key=step.index):
-        actions[words](c, "h3")
-        eventually(lambda: call(c, "h3", "PING"), "Redis runs")
+    c.start_redis("h3")
+    c.wait_replicas("h1", patience=60)
+    assert "svipctl tune" in read_section("Replace a host")
+    add_vips(c, "h3")
     assert list_listeners(c, "h3") == {c.address("h3"), "127.0.0.1", *VIPS}

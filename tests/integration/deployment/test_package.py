@@ -147,9 +147,6 @@ def test_a_cluster_that_has_followed_the_checklist_gets_no_note(make_cluster):
     assert {"unit-disabled", "start-timeout"} <= {row["name"] for row in unprivileged}
     for host in reversed(hosts.values()):
         cure(host, notes(host))
-        host.sh(f"export REDISCLI_AUTH={REDIS_PASSWORD}\n" + recipes("OPERATE.md", "Turn on the append-only file")[0])
-        host.sh(*recipes("OPERATE.md", "Keep the system from restarting Redis"))
-        host.sh(*recipes("OPERATE.md", "Make a crash short"))
         restart = recipes("OPERATE.md", "Restart Redis everywhere")[0]
         host.sh(f"export REDISCLI_AUTH={REDIS_PASSWORD}\n{restart}", timeout=400)
     for host in hosts.values():
@@ -190,10 +187,10 @@ def test_bare_hosts_that_have_followed_the_manual_get_no_note_and_start_again(ma
     eventually(lambda: h1.sh(ask).rstrip().endswith("slaves=2,sentinels=3"), lambda: h1.sh(ask), every=1, patience=60)
 
     package = "deb/svipd_*.deb" if product == "redis" else package_for(h1.base, c.dir)
-    handover = follow_the_readme(c, hosts, package, passwords)
+    handover = follow_the_readme(c, hosts, package, passwords, tune=True)
     for host in hosts.values():
         host.sh("svipctl wait-ready")
-        assert notes(host) == [] and host.core_limit() == "1"
+        assert notes(host) == []
         assert "NOAUTH" in host.sh("$R-cli PING") and "NOAUTH" in host.sh("$R-cli -p 26379 PING")
     assert c.holders() == {"h1"}
     h3.sh(handover)
@@ -205,6 +202,7 @@ def test_bare_hosts_that_have_followed_the_manual_get_no_note_and_start_again(ma
     assert "\nRedis is down, or has data or a password" in set_up(h1, status=1, Redis="another")
     assert h1.sh(state) == before
     reboot_in_turn(c, hosts)
+    assert [host.core_limit() for host in hosts.values()] == ["1"] * 3
 
 
 def test_a_rolling_reboot_hands_over_and_is_refused_while_another_host_is_missing(make_cluster):
@@ -275,9 +273,10 @@ needrestart -l -r a
 """
 
 
-def test_updates_leave_redis_alone_only_after_the_manuals_commands(make_cluster):
+def test_updates_leave_redis_alone_only_after_tune(make_cluster):
     c, hosts = debians(make_cluster)
-    hosts["h3"].sh(*recipes("OPERATE.md", "Keep the system from restarting Redis"))
+    follow_the_readme(c, hosts, "deb/svipd_*.deb")
+    hosts["h3"].sh("svipctl tune --yes")
     for name, touched in ("h2", True), ("h3", False):
         show_pids = "systemctl show --value -p MainPID redis-server redis-sentinel"
         before, said, after = map(hosts[name].sh, (show_pids, UPDATE, show_pids))

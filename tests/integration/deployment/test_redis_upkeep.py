@@ -172,7 +172,7 @@ def test_a_replica_is_not_promoted_while_an_upgrade_pauses(make_cluster):
 def test_restarts_and_stops_of_everything_keep_the_data(make_cluster, product):
     c, *hosts = begin(make_cluster, product, SAFE)
     written, master = [], hosts[0]
-    hosts[0].repeats("Make a crash short")
+    hosts[0].sh("svipctl tune --yes")
     for heading in "Restart Redis everywhere", "Upgrade Redis":
         hosts[0].follows(heading, password="mistyped", says="NOAUTH", status=1)
     for turn in 1, 2:
@@ -321,7 +321,10 @@ def test_the_append_only_file_keeps_transactions_although_the_default_user_is_di
     h1.type("$R-cli ACL SETUSER default '~*' '&*' +@all", "^OK", own={"$R-cli": cli})
     if kind is AclFileHost:
         h1.type("ACL SAVE", "^OK", own={"ACL": f"{cli} ACL"})
-    h1.follows("Turn on the append-only file", says="^OK OK exit", own={"$R-cli": cli})
+    h1.type("$R-cli CONFIG SET appendonly yes", "^OK", own={"$R-cli": cli})
+    complete = "aof_rewrite_in_progress:0 aof_rewrite_scheduled:0 .*aof_last_bgrewrite_status:ok"
+    eventually(lambda: re.search(complete, h1.type("$R-cli INFO persistence", own={"$R-cli": cli})), "it is written")
+    h1.type("$R-cli CONFIG REWRITE", "^OK", own={"$R-cli": cli})
     h1.sh(f"printf '%s\\n' MULTI 'SET a 1' 'SET b 1' EXEC | {cli}; systemctl restart $R-server")
     assert h1.sh(f"{cli} EXISTS old a b").strip() == "3"
     assert "user default off" in h1.sh(f"{cli} ACL LIST")
@@ -333,12 +336,12 @@ def test_the_append_only_file_is_turned_on_and_a_crash_meanwhile_loses_nothing(m
     written = fill(c, "h1", "key")
     assert "the master's last: svipctl tune" in " ".join(h1.sh("svipctl check || :").split())
     for host in h3, h2:
-        host.repeats("Turn on the append-only file", says="^OK OK exit")
+        host.sh("svipctl tune --yes")
 
     call(c, "h1", "SAVE")
     call(c, "h1", "CONFIG", "SET", "rdb-key-save-delay", 2000000)  # the first file takes as long as with a large data set
     with ThreadPoolExecutor() as pool:
-        typing = pool.submit(h1.follows, "Turn on the append-only file", says="incomplete", status=1)
+        typing = pool.submit(h1.sh, "! svipctl tune --yes")
         eventually(lambda: call(c, "h1", "CONFIG", "GET", "appendonly")[1] == "yes", "the rewrite has begun")
         h1.sh("sleep 2; systemctl kill -s KILL $R-server")
         typing.result()
@@ -346,7 +349,7 @@ def test_the_append_only_file_is_turned_on_and_a_crash_meanwhile_loses_nothing(m
     whole_again(c, (h1, h2, h3), written)
 
     h1.sh("svipctl wait-ready 300")
-    h1.repeats("Turn on the append-only file", says="^OK OK exit")
+    h1.sh("svipctl tune --yes")
     for host in h1, h2, h3:  # The files alone have the data.
         host.sh("svipctl auto-failover pause; systemctl stop $R-server; rm -f /var/lib/$R/dump.rdb")
     for host in h1, h2, h3:
@@ -484,9 +487,7 @@ def test_sentinels_password_is_changed_and_the_last_step_finds_a_host_that_was_m
 @on_hosts
 def test_a_load_of_more_than_90_s_ends_only_without_the_start_timeout(make_cluster, product):
     c, h1, h2, h3 = begin(make_cluster, product, redis="loading-process-events-interval-bytes 1024\n")
-    h3.sh("mkdir -p /etc/apt/apt.conf.d")
-    h3.repeats("Keep the system from restarting Redis")
-    cure(h3, [row for row in notes(h3) if row["name"] == "start-timeout"])
+    h3.sh("svipctl tune --yes --cache")
     call(c, "h1", "MSET", *(f"{n:08}" for n in range(2000)))
     for host in h2, h3:
         eventually(lambda: call(c, host.name, "DBSIZE") > 1000, "the replica has the keys")
