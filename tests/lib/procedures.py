@@ -238,11 +238,11 @@ def start_again(c, hosts, *keys):
         host.sh("systemctl stop $R-server")
     for host in master_first:
         host.sh("systemctl start $R-server $R-sentinel svipd")
+    for host in hosts:  # Until a replica is in sync, svipd may keep its priority at 0.
+        host.type("svipctl wait-ready 300")
     for name, facts in before.items():
         changed = facts ^ read_settings(c, name)
         assert not changed, f"the restart has changed this on {name}: {sorted(changed)}"
-    for host in hosts:
-        host.type("svipctl wait-ready 300")
     assert served(c, *keys) == holder
 
 
