@@ -31,8 +31,10 @@ master_fate(const struct cause *c)
 static const char *
 price(const struct cause *c)
 {
-	svip_ms ms = cause_max_loss_lack_ms(c) ?: c->slot->readiness.best.behind_ms;
+	svip_ms ms = c->slot->readiness.best.behind_ms;
 
+	if (cause_max_loss_price(c) != NULL)
+		return cause_max_loss_price(c);
 	return ms >= 1000 ? text_of("the writes of at least the last %s", text_age(ms))
 	                  : "any writes that the replicas lack";
 }
@@ -99,7 +101,7 @@ advise_return(struct cause *c, const char *host, enum fate fate, bool blocked)
 	    c->urgent || read_master_aof(c) != AOF_ON
 	        ? text_of("a failover would discard %s", price(c))
 	        : "its append-only file has the data");
-	if (c->slot->snapshot.copies.replicas == REPLICAS_RESTARTED)
+	if (c->slot->snapshot.copies.replicas == REPLICAS_RESTARTED && !cause_max_loss_forbids(c))
 		cause_next(c,
 		    "%s. They have restarted too, so this node cannot tell which disk has the newest data",
 		    c->next);

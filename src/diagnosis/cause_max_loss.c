@@ -100,15 +100,22 @@ cause_max_loss_forbids(const struct cause *c)
 	return find_forbidden(c) != -1;
 }
 
-svip_ms
-cause_max_loss_lack_ms(const struct cause *c)
+const char *
+cause_max_loss_price(const struct cause *c)
 {
 	bool others;
 	int best = find_best(c, true, &others);
+	const struct max_loss_node *n;
 
 	if (best == -1 || (others && !cause_max_loss_forbids(c)))
-		return 0;
-	return (svip_ms)c->slot->max_loss.node[best].lacks_s * 1000;
+		return NULL;
+	n = &c->slot->max_loss.node[best];
+	if (n->everything)
+		return "all data";
+	if (n->lacks_s != 0)
+		return text_of(
+		    "the writes of at least the last %s", text_age((svip_ms)n->lacks_s * 1000));
+	return n->stale ? "any writes since that replica was stopped" : NULL;
 }
 
 const char *

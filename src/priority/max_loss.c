@@ -55,14 +55,17 @@ max_loss_note_snapshot(
 }
 
 bool
-max_loss_is_wait_futile(
-    const struct max_loss_snapshot *s, const struct timeline *log, const struct dataset *d)
+max_loss_is_wait_futile(const struct max_loss_snapshot *s, const struct timeline *log,
+    const struct dataset *d, svip_ms now)
 {
 	const struct timeline_sample *last = timeline_last(log);
 
 	/* The reports end when the master turns its append-only file on. */
 	if (last == NULL || s->has.replid != last->replid ||
 	    last->at - s->told > SNAPSHOT_REPEAT_MS + HEARD_MS)
+		return false;
+	/* A master that still answers its node has every write in its memory. */
+	if (now - last->at <= HEARD_MS)
 		return false;
 	return s->has.offset == 0 || dataset_contains(d, &s->has);
 }
@@ -269,16 +272,6 @@ may_end_block(const struct max_loss_block *b, const struct timeline *log,
 
 	/* 6. It must catch up fully, so that its priority does not flap around the limit. */
 	return dataset_contains(d, &in_sync);
-}
-
-/*
- * A master that has already failed takes no more writes. While this node reaches no Sentinel, only
- * the local Redis' own role can tell.
- */
-bool
-max_loss_is_left_behind(const struct master_view *m, const struct dataset *d)
-{
-	return m->count > 0 ? !m->me && !m->lost : !d->master;
 }
 
 /* Returns true if a Redis that may have been stopped with its svipd is not stale for that reason. */

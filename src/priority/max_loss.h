@@ -39,7 +39,7 @@ bool max_loss_note_snapshot(
 
 /* Returns true if waiting for the master may lose more than the promotion of this replica. */
 bool max_loss_is_wait_futile(
-    const struct max_loss_snapshot *, const struct timeline *, const struct dataset *);
+    const struct max_loss_snapshot *, const struct timeline *, const struct dataset *, svip_ms now);
 
 /* ---- what the Redis of any node lacks ---- */
 
@@ -78,8 +78,8 @@ struct max_loss_block {
 	bool within;               /* this node's samples show that it is within the limit */
 	bool futile;               /* the caller sets this: see max_loss_is_wait_futile() */
 	/*
-	 * Its svipd was stopped while a master went on elsewhere, and nothing shows yet that it has
-	 * had contact with a master since.
+	 * Its svipd was stopped, so a master may have gone on elsewhere. Nothing shows yet that it is
+	 * that master, or has had contact with it.
 	 */
 	bool stale;
 	bool calm;       /* it follows its master, and lacks hardly anything */
@@ -100,9 +100,6 @@ struct position max_loss_position(
 /* Begins or ends the block, by a new INFO of the local Redis. */
 void max_loss_judge(struct max_loss_block *, struct timeline *, const struct master_view *,
     const struct dataset *, svip_ms limit_ms, svip_ms now);
-
-/* Returns true if the local Redis may miss writes of a master once this svipd has stopped. */
-bool max_loss_is_left_behind(const struct master_view *, const struct dataset *);
 
 /* Begins the block if a peer's measurement of that INFO calls for it. It never ends one. */
 void max_loss_adopt(

@@ -20,8 +20,7 @@ struct max_loss_watch {
 	enum durability master_disk; /* what the master was last known to persist */
 	struct max_loss_snapshot snapshot;
 	bool released;
-	bool left_behind; /* svipd is stopping: see max_loss_is_left_behind() */
-	bool refused;     /* Redis has answered the last INFO with an error */
+	bool refused; /* Redis has answered the last INFO with an error */
 	/* What this node knows about the Redis of each peer. */
 	struct max_loss_peer {
 		struct svip_addr node; /* a reconfiguration may give its index to another node */

@@ -7,7 +7,7 @@
 
 #include "conf/conf.h"
 
-#define HEADER "# svipd 1: masters that went on without this host"
+#define HEADER "# svipd 1: masters that may have gone on without this host"
 
 static char names[SVIP_INSTANCES_MAX][SVIP_NAME_MAX];
 static int n_names;

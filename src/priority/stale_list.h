@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The masters that went on elsewhere when this svipd was stopped, in FILE.stale. The local Redis
- * may lack their later writes, and after a stop of all hosts no sample shows that. The file exists
- * only while there are any. Its first line has the version, and each further line a name:
+ * The masters that may have gone on elsewhere since svipd was stopped, in FILE.stale. The local
+ * Redis may lack their later writes, and after a stop of all hosts no sample shows that. The file
+ * exists only while there are any. Its first line has the version, and each further line a name:
  *
- *   # svipd 1: masters that went on without this host
+ *   # svipd 1: masters that may have gone on without this host
  *   mymaster
  */
 #ifndef PRIORITY_STALE_LIST_H

@@ -26,7 +26,7 @@ struct steering {
 	struct log_limit limit;
 	/* The local Redis when this process last set priority 0. All zero: it has not. */
 	struct steering_baseline {
-		uint64_t run_id;
+		uint64_t run_id, upstream;
 		int rewrites;   /* of redis.conf; -1: unknown */
 		bool starting;  /* it had not been linked since its start */
 		bool connected; /* svipd has kept its connection since */

@@ -12,6 +12,7 @@
 #include "cluster/survey.h"
 #include "os/clock.h"
 #include "os/log.h"
+#include "priority/max_loss_watch.h"
 #include "runtime/context.h"
 #include "runtime/host_names.h"
 #include "runtime/permit.h"
@@ -402,6 +403,36 @@ is_due(int instance, const struct repair *r, const struct master_view *m)
 	return is_repointing_due(r, slot, m, &sample_of(instance)->data, may_act(instance));
 }
 
+/*
+ * Returns true if the local Redis has started as a master, but must be blocked while the real one
+ * is down. Sentinel reads no priority of a master, so it would prefer that to any blocked replica.
+ */
+static bool
+is_unblockable(const struct master_view *m)
+{
+	bool is_replaced = m->down && !m->me && m->node != -1;
+	bool is_settled = m->failing == 0 && !m->overtaken;
+	bool has_started_so = slot_of(m->instance)->redis.role == ROLE_MASTER &&
+	                      !master_of(m->instance)->restart.demoted;
+
+	return is_replaced && is_settled && has_started_so && max_loss_watch_blocks(m->instance);
+}
+
+/* The Redis keeps its data until that master returns, and Sentinel would then demote it, too. */
+static void
+demote_for_block(const struct master_view *m)
+{
+	struct repoint *u = &master_of(m->instance)->repoint;
+
+	if (m->now < u->next_demotion || !may_act(m->instance) || !permit_pause_known())
+		return;
+	u->next_demotion = m->now + TURN_MS;
+	log_notice(
+	    "%s: the local Redis has been replaced by %s, which is down: demoting it, so that max-data-loss can keep Sentinel from promoting it",
+	    slot_of(m->instance)->name, text_host(m->master));
+	(void)redis_server_demote(context_get()->redis, m->instance, m->master);
+}
+
 void
 repoint_check(const struct master_view *m, bool replaced)
 {
@@ -409,6 +440,8 @@ repoint_check(const struct master_view *m, bool replaced)
 	struct repair *r = &master_of(s)->repoint.repair;
 	svip_ms now = m->now;
 
+	if (is_unblockable(m))
+		demote_for_block(m);
 	if (!track_and_assess_upstream(m, replaced)) {
 		end_repair(s);
 		return;

@@ -18,6 +18,7 @@ struct repoint {
 	/* One that a Sentinel has named before; 0 once the local Redis follows the present one. */
 	uint64_t former;
 	/* The attempts to point it at the master of one epoch. All zero: none is needed. */
+	svip_ms next_demotion; /* for a block by max-data-loss, none is sent before this */
 	struct repair {
 		uint64_t epoch;
 		bool demotes;

@@ -104,6 +104,20 @@ SWEEP_BY(a_snapshot_without_an_offset_is_waited_for_only_if_it_is_the_newer_copy
 	BETWEEN(lost_writes(), 0, at == 0 ? 2600 : at == 1 ? 600 : 0);
 }
 
+STORY(a_master_that_restarts_without_its_persistence_does_not_empty_blocked_replicas)
+{
+	start(.before = aof_everywhere);
+	lock_replicas_out(true);
+	run(25000);
+	crash_redis(A);
+	persist(A, EMPTY);
+	lock_replicas_out(false);
+	start_redis(A, EMPTY, 0);
+	run(20000);
+	CHECK(healthy() && master() != A);
+	BETWEEN(lost_writes(), 2400, 2600);
+}
+
 STORY(an_emptied_master_does_not_wait_for_replicas_that_an_operator_has_excluded)
 {
 	start();
@@ -232,17 +246,48 @@ STORY(a_replica_that_has_kept_running_without_its_svipd_is_not_stale)
 	CHECK(is_left_as_found());
 }
 
-/* at 0: the limit is off; 1: nothing is persisted; 2: the master has died before. */
-SWEEP_BY(a_stop_leaves_no_doubt_if_no_later_write_can_be_saved, 0, 2, 1)
+/* A is replaced only when its host is down, so it boots as a master. */
+STORY(a_former_master_is_not_promoted_in_place_of_the_last_one)
+{
+	int last, other;
+
+	start(.before = aof_everywhere, .conf = "handover-on-stop = off");
+	shut_down(A);
+	run(40000);
+	last = master();
+	other = last == B ? C : B;
+	shut_down(other);
+	shut_down(last);
+	mark();
+	power_on(A, AOF);
+	power_on(other, AOF);
+	run(60000);
+	CHECK(holder() == NOBODY && master() == last);
+	power_on(last, AOF);
+	run(40000);
+	CHECK(healthy() && master() == last && lost_writes() == 0 && is_left_as_found());
+}
+
+/* svipd rewrites C's file when it points C at the new master, and Redis 6.2 does not count that. */
+STORY(a_replica_that_is_repointed_during_its_block_keeps_no_0_in_its_file)
+{
+	start(.hosts = 5, .before = aof_everywhere);
+	world->redis[C].forgets_offset = true;
+	shut_down(C);
+	shut_down(A);
+	run(10000);
+	power_on(C, AOF);
+	expect(3000, "redis.C: CONFIG SET replica-priority 0");
+	run(60000);
+	CHECK(world->redis[C].priority == 100 && world->redis[C].file.priority == 100);
+}
+
+/* at 0: the limit is off; 1: nothing is persisted. */
+SWEEP_BY(a_stop_leaves_no_doubt_without_a_limit, 0, 1, 1)
 {
 	start(.conf = at == 0 ? "max-data-loss = off" : "",
 	    .before = at == 1 ? persist_nothing : NULL);
 	run(5000);
-	if (at == 2) {
-		svipctl(B, "auto-failover pause");
-		power_off(A);
-		run(5000);
-	}
 	shut_down(B);
 	CHECK(state_file(B, ".stale") == NULL);
 }
