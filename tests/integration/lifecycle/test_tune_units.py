@@ -37,7 +37,8 @@ TUNED = {"TimeoutStartUSec=infinity", "LimitCORESoft=1", "RestartUSec=1s"}
 
 @pytest.mark.ci("redis")
 @pytest.mark.parametrize("product", ["redis", "valkey"])
-def test_the_units_are_tuned_without_a_restart_and_a_crashed_master_is_replaced(make_cluster, product):
+def test_the_units_are_tuned_without_a_restart_and_a_crashed_master_is_replaced(
+        make_cluster, record, product):
     c, h1, h2, h3 = boot_hosts(make_cluster, product)
     assert UNIT_NOTES <= {row["name"] for row in notes(h1)}
     pids = "systemctl show -p MainPID $R-server $R-sentinel svipd"
@@ -50,9 +51,11 @@ def test_the_units_are_tuned_without_a_restart_and_a_crashed_master_is_replaced(
     assert [row["name"] for row in notes(h1) if "tune" in row["remedy"]] == []
     h1.sh("svipctl wait-ready 120", timeout=140)
     writer = c.writer(rate=50)
+    since = writer.wait_writing()
     h1.sh("systemctl kill -s SEGV $R-server")
     holder = c.wait_settled(but=["h1"], patience=60)
     writer.wait_writing()
+    record("outage after a crash", writer.outage(since)[0] * 1000)
     eventually(lambda: call(c, "h1", "ROLE")[0] == "slave", "the old master follows", patience=60)
     assert h1.core_limit() == "1" and holder != "h1"
     h2.reboot()
