@@ -308,3 +308,16 @@ SWEEP_BY(a_master_without_the_vip_moves_back_although_the_leader_would_miss_that
 	expect(70000, "host.A takes the VIP");
 	CHECK(world->sentinel[C].state == RECONF_SLAVES);
 }
+
+STORY(a_node_that_stops_while_it_ends_a_leaders_wait_restores_the_timeout)
+{
+	move_to_b();
+	kill_svipd(A);
+	kill_svipd(C);
+	reconfigure(B, false, "handover-on-stop = off");
+	expect(18000, END_WAIT);
+	stop_svipd(B);
+	expect(6000, "svipd.B exits");
+	run(100);
+	CHECK(world->sentinel[C].failover_timeout_ms == 60000);
+}
