@@ -100,6 +100,18 @@ depends_only_on_node(const struct survey *f, const struct plan_facts *facts, str
 	       plan_obstacle(facts, &r) == OBSTACLE_NONE;
 }
 
+/* The default limit blocks every replica that catches up, so another obstacle says more. */
+static enum obstacle
+find_obstacle(const struct survey *f, const struct plan_facts *facts, struct replica r)
+{
+	enum obstacle obstacle = plan_obstacle(facts, &r);
+
+	if (!r.blocked || !f->max_loss_default)
+		return obstacle;
+	r.priority = r.listed.priority = 1;
+	return plan_obstacle(facts, &r) != OBSTACLE_NONE ? plan_obstacle(facts, &r) : obstacle;
+}
+
 void
 member_list_update(const struct member_list *previous, const struct survey *f,
     const struct timeline *offsets, struct member_list *next)
@@ -144,7 +156,7 @@ member_list_update(const struct member_list *previous, const struct survey *f,
 		r->row.listed.master &= r->link != OBSTACLE_NONE;
 		r->down = readiness_is_silent(&p->listed);
 		r->just_down = r->down && p->listed.pong_ms <= READINESS_SILENT_MS;
-		r->obstacle = plan_obstacle(&facts, p);
+		r->obstacle = find_obstacle(f, &facts, *p);
 		if (r->link == OBSTACLE_UNKNOWN && obstacle_is_lack_of_data(r->obstacle))
 			r->obstacle = OBSTACLE_UNKNOWN;
 		if (!r->down && r->obstacle == OBSTACLE_SILENT && !replica_has_failed_query(p))

@@ -424,7 +424,7 @@ SWEEP_BY(members_calls_no_host_unreachable_that_sentinel_has_not_asked_yet, 0, 2
 
 STORY(members_calls_no_host_unreachable_whose_first_answer_is_on_its_way)
 {
-	start();
+	start(.conf = "max-data-loss = off"); /* or C's own svipd would hang in INFO, too */
 	kill_svipd(B);
 	refuse(C, REDIS_PORT, BY_SVIPD, "INFO", "");
 	start_svipd(B);
