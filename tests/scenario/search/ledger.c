@@ -271,7 +271,7 @@ any_is_blocked(void)
 	EACH_HOST(h)
 	{
 		if (world->redis[h].running && world->redis[h].priority == 0 &&
-		    schedule->priority[h] != 0 && ledger_lacks(h) > 0)
+		    schedule->priority[h] != 0 && (ledger_lacks(h) > 0 || schedule->stops_in_turn))
 			return true;
 	}
 	return false;

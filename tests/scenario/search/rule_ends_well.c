@@ -77,8 +77,8 @@ warns_of(const char *health, const char *words)
 }
 
 /* After a failover that came to nothing, Sentinel begins no other for twice its timeout. */
-static bool
-sentinel_is_delayed(void)
+bool
+rule_sentinel_is_delayed(void)
 {
 	EACH_HOST(h)
 	{
@@ -159,7 +159,8 @@ inspect_health(const struct schedule *s)
 		    warns_of_difference(s, answer))
 			continue;
 		repair_aof(h, answer);
-		if (warns_of(answer, "Sentinel will not start another") && sentinel_is_delayed())
+		if (warns_of(answer, "Sentinel will not start another") &&
+		    rule_sentinel_is_delayed())
 			verdict_broken(ENDS_WELL, SENTINEL_DELAYED, "%s", answer);
 		else if (leader_is_stuck(answer, s->sentinel_names))
 			verdict_broken(ENDS_WELL, LEADER_STUCK, "%s", answer);
@@ -254,8 +255,8 @@ rule_survivors_recover(const struct schedule *s, bool with_svipd)
 
 	if (wrong != NULL && with_svipd && survivors_can_serve(s))
 		verdict_broken(ENDS_WELL,
-		    only_sentinel_can_promote() && sentinel_is_delayed() ? SENTINEL_DELAYED
-		                                                         : NO_EXCEPTION,
+		    only_sentinel_can_promote() && rule_sentinel_is_delayed() ? SENTINEL_DELAYED
+		                                                              : NO_EXCEPTION,
 		    "at %d ms, with a minority down, %s", elapsed(), wrong);
 }
 

@@ -91,6 +91,9 @@ report(const struct schedule *s, enum event_kind kind, int h, int at, int limit_
 {
 	enum exception excuse = has_odd_timeout(s, limit_ms) ? ODD_TIMEOUT : NO_EXCEPTION;
 
+	if (s->stops_in_turn && kind == POWER_LOSS && s->down_after_ms < limit_ms &&
+	    rule_sentinel_is_delayed())
+		excuse = SENTINEL_DELAYED;
 	if (split)
 		excuse = SENTINEL_CHANCE;
 	verdict_broken(TRUTH, kind != HANDOVER ? excuse : NO_EXCEPTION,

@@ -230,7 +230,7 @@ struct outcome {
 	bool evicted;       /* a master has evicted keys */
 	uint32_t hash;      /* of svipd's commands that change something */
 	/* Parts of the outage: */
-	int blocked_ms;    /* max-data-loss blocked a replica that lacked writes */
+	int blocked_ms;    /* a replica was blocked that lacked writes, or had stopped in turn */
 	int stalled_ms;    /* the leader of a requested failover was stalled, or in TILT mode */
 	int unattended_ms; /* the master ran, but its node could not have the VIP */
 };
@@ -288,6 +288,8 @@ enum { BOUND_MS = 2300, UNPAUSED_MS = 1500 };
 /* These let time pass until the cluster has recovered. The second returns whether it has. */
 void rule_survivors_recover(const struct schedule *, bool with_svipd);
 bool rule_ends_well(const struct schedule *, bool with_svipd);
+/* Returns true if some Sentinel would begin no failover now, because of an earlier one. */
+bool rule_sentinel_is_delayed(void);
 void rule_most_data(const struct schedule *, const struct takeover *);
 void rule_restart(const struct schedule *, const struct outcome *);
 void rule_paused(const struct schedule *, const struct outcome *);

@@ -121,6 +121,8 @@ verdict_begin(const struct schedule *s)
 		allowed = ~BIT(NO_EXCEPTION);
 	if (s->one_fault && !is_master_late_at_boot(s))
 		allowed &= ~LATE_MASTER_EXCEPTIONS;
+	if (s->stops_in_turn)
+		allowed |= BIT(REPLICA_CHAINED);
 	if (findings == NULL)
 		findings = search_shared(sizeof(*findings));
 	memset(findings, 0, sizeof(*findings));
