@@ -285,7 +285,13 @@ SWEEP_BY(status_members_wait_ready_and_the_plan_agree_about_a_replica, 0, REASON
 		SAYS(svipctl_status(C), r->status);
 		SAYS(svipctl_wait_ready(C, 6000), r->obstacle != NULL ? NOT_READY : READY);
 	}
-	hands_off();
+	/* A replica that falls behind is blocked, but nothing else is done. */
+	if (r->cause == break_link || r->cause == stall) {
+		CHECK(count(STEER) == 1 && world->redis[C].priority == 0);
+		CHECK(count(FAILOVER) + count(PAUSE) + count(PAUSE_REPLICA) + count(DEMOTE) == 0);
+	} else {
+		hands_off();
+	}
 	SAYS(svipctl_handover(A, "now to=10.0.0.13"), allows_handover(r) ? SUCCESS : FAILURE);
 }
 
