@@ -69,7 +69,7 @@ def test_the_fenced_port_closes_with_the_lease_of_a_frozen_svipd(make_cluster):
 
 
 def test_a_master_that_is_cut_off_takes_no_write_at_the_fenced_port_after_its_lease(make_cluster, record):
-    c = fronted(make_cluster)
+    c = fronted(make_cluster, settings={"hold-writes": "off"})  # Only the fence stops the writes.
     front, direct = (c.writer(c.address("h1"), port, rate=50, timeout=0.5) for port in (FRONT, 6379))
     c.cut("h1", ["h2", "h3"])
     cut = now()

@@ -191,7 +191,8 @@ def test_haproxy_follows_master_and_replicas_through_a_handover_and_crashes(make
 
 
 def test_haproxy_loses_no_write_after_the_lease_of_a_master_that_is_cut_off(make_cluster, record):
-    c = fronted(make_cluster, lease=2.0, down_after=2000, settings=LISTEN)
+    settings = {**LISTEN, "hold-writes": "off"}  # Only the health check stops the writes.
+    c = fronted(make_cluster, lease=2.0, down_after=2000, settings=settings)
     haproxy(c)
     wait_proxied(c, WRITES, ["h1"])
     writer = c.writer("127.0.0.1", WRITES, rate=50, timeout=0.5)

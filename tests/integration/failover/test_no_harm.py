@@ -155,16 +155,17 @@ def test_the_pause_ends_with_the_cut(auto):
     assert_nothing_lost(c, writer, "h1")
 
 
-def test_the_pause_never_makes_sentinel_fail_over(auto):
+def test_sentinel_replaces_a_paused_master_whose_svipd_alone_is_cut_off(auto):
     c = auto({"auto-failover-after": '"60s"'}, down_after=6000)
+    direct = c.writer(vip=c.address("h1"))
     for node in c.nodes:
         firewall(c, node, "udp dport 8386 drop")
     c.end("h1", "sentinel")
     firewall(c, "h1", "tcp sport 26379 drop")  # the Sentinels still reach Redis
     eventually(lambda: is_paused(c, "h1"), "writes are paused")
-    eventually(lambda: not is_paused(c, "h1"), "writes resume")
-    stays(c, 5)
-    assert "+sdown master" not in c.hosts["h2"].log("sentinel")
+    new = c.wait_settled(but=["h1"], patience=60)
+    with c.redis(new) as r:
+        assert direct.lost(r) == 0
 
 
 @pytest.mark.ci("redis")
