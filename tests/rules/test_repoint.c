@@ -31,12 +31,6 @@ clock_ms(void)
 }
 
 bool
-max_loss_watch_blocks(int instance)
-{
-	return false;
-}
-
-bool
 host_names_resolve(struct svip_host *host)
 {
 	return !is_resolving;
