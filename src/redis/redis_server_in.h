@@ -58,7 +58,17 @@ struct redis_server {
 	struct link link[SVIP_INSTANCES_MAX]; /* by instance */
 };
 
-const struct set_auth *redis_server_auth(const struct link *);
+static inline const struct set_auth *
+redis_server_auth(const struct link *l)
+{
+	const struct settings *conf = l->set->conf;
+
+	for (int i = 0; i < conf->n_instances; i++) {
+		if (conf->instance[i].id == l->id)
+			return set_redis_auth(conf, &conf->instance[i]);
+	}
+	return &conf->redis_auth;
+}
 
 /* Logs a change of the connection's state. */
 void redis_server_log_state(struct link *, bool up, const char *word, const char *error);
