@@ -18,7 +18,9 @@ show_metrics(const struct out *o, const json_t *answer)
 static void
 show_health(const struct out *o, const json_t *answer)
 {
-	MUST(health_write(o, answer) < HEALTH_UNKNOWN);
+	bool has_problems = json_is_array(json_object_get(answer, "problems"));
+
+	MUST((health_write(o, answer) < HEALTH_UNKNOWN) == has_problems);
 }
 
 static show_answer *const shows[] = { show_status, show_peers, show_sentinels, show_why,

@@ -206,6 +206,8 @@ static void
 a_refusal_to_restore_keeps_the_record(void **state)
 {
 	for (int step = PRIORITY_COMPARE; step <= PRIORITY_SAVE; step++) {
+		if (step == PRIORITY_COUNT) /* only a block has that step */
+			continue;
 		setup(state);
 		steer();
 		facts.epoch++;
