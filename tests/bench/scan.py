@@ -57,6 +57,7 @@ def main(seconds=30, *counts):
     holders, have = [], 0
     with Cluster(lease=5.0, down_after=30000) as c:
         try:
+            c.ports = "all"
             c.start()
             c.wait_holder("h1")
             for count in counts or (0, 1000, 10000, 100000):
