@@ -14,7 +14,7 @@
 
 enum {
 	AGAIN_MS = 1000, /* the least time between two scans */
-	/* That time after a scan has found nothing: the rules admit no new such connection. */
+	/* That time after a scan has found nothing: only a dry run admits new such connections. */
 	CALM_MS = 30000,
 };
 

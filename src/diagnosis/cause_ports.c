@@ -13,12 +13,20 @@ ports_text(const struct svip_ports *ports)
 	return text;
 }
 
+/* Returns true in a dry run whose end would close ports, once the open ones are known. */
+static bool
+would_close_ports(const struct cause *c)
+{
+	return c->set->observe && c->set->fence != SET_FENCE_LIFETIME && c->slot->ports.open.n > 0;
+}
+
 bool
 cause_closed_port(struct cause *c)
 {
 	struct svip_ports used = c->slot->snapshot.closed_ports, wanted = c->conf->ports;
 
-	if (!c->slot->snapshot.closes_ports || !core_holds(c->core, c->in))
+	if (!would_close_ports(c) &&
+	    !(c->slot->snapshot.closes_ports && core_holds(c->core, c->in)))
 		return false;
 	if (c->report->find_closed_ports != NULL)
 		c->report->find_closed_ports(c->report, c->index, &used);
@@ -28,6 +36,10 @@ cause_closed_port(struct cause *c)
 	cause_next(c,
 	    "point these clients at a host's own address. Or, if everybody who reaches the VIP may use %s, set ports = { %s } in vip \"%s\" in svipd.conf on every host that runs svipd 2.0.0 or later, and run there: «svipctl reload»",
 	    used.n == 1 ? "that port" : "those ports", ports_text(&wanted), c->conf->name);
+	if (c->set->observe)
+		return cause_say(c,
+		    "%s: clients are connected to the VIP at port%s %s, which svipd will close when the dry run ends",
+		    c->conf->name, used.n == 1 ? "" : "s", ports_text(&used));
 	return cause_say(c,
 	    "%s: clients are connected to the VIP at the closed port%s %s, and will be refused when they connect again",
 	    c->conf->name, used.n == 1 ? "" : "s", ports_text(&used));

@@ -304,6 +304,21 @@ def test_a_reload_closes_a_port_and_status_warns_while_it_has_connections(make_c
 
 
 @pytest.mark.ci
+def test_a_dry_run_warns_of_the_clients_that_its_end_would_lock_out(make_cluster):
+    c = make_cluster(hosts=1, start=False, settings={"observe": "on"})
+    c.observer.excuse("h1", VIP, "not svipd's")
+    c.add_vip("h1")
+    c.start(svipd=False)
+    with listen(c.hosts["h1"].ns), connect(c, VIP, WEB), connect(c, VIP, 6379):
+        c.start_svipd("h1")
+        warning, = eventually(lambda: c.status("h1") and warnings(c), c.describe)
+        assert "at port 8080, which svipd will close when the dry run ends" in warning["text"], warning
+        assert "ports = { 8080 }" in warning["next"] and knock(c, VIP, WEB) == OPEN
+        set_ports(c, "h1", WEB)
+        eventually(lambda: not warnings(c), c.describe)
+
+
+@pytest.mark.ci
 @pytest.mark.ports(7001)
 def test_a_published_port_counts_by_its_number_at_the_vip(make_cluster):
     """7001 and 7002 both lead to the container's port 7000."""
