@@ -10,6 +10,7 @@
 #include <linux/if_ether.h>
 #include <linux/if_packet.h>
 #include <poll.h>
+#include <stddef.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
@@ -20,29 +21,43 @@
 enum {
 	TRIES = 3,           /* PROBE_NUM of RFC 5227 */
 	AT_NEXT_HEADER = 20, /* the offset of IPv6's protocol number in a frame */
+	AT_PROTOCOL = 23,    /* that of IPv4's */
 	READS_MAX = 4096,    /* frames between two looks at the timer */
 };
 
-static int arp_fd = -1, nd_fd = -1;
+static int arp_fd = -1, nd_fd = -1, echo_fd = -1;
 
-bool
-address_probe_open(void)
+/* Opens a packet socket that gets only ICMP, because Redis' traffic could crowd out the answers. */
+static int
+open_icmp_socket(uint16_t ether_type, uint32_t at_protocol, uint32_t protocol)
 {
-	/* Without this filter, the traffic of Redis over IPv6 could crowd out the answers. */
-	static struct sock_filter only_icmp[] = {
-		BPF_STMT(BPF_LD | BPF_B | BPF_ABS, AT_NEXT_HEADER),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, IPPROTO_ICMPV6, 0, 1),
+	struct sock_filter only_icmp[] = {
+		BPF_STMT(BPF_LD | BPF_B | BPF_ABS, at_protocol),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, protocol, 0, 1),
 		BPF_STMT(BPF_RET | BPF_K, ETH_FRAME_LEN),
 		BPF_STMT(BPF_RET | BPF_K, 0),
 	};
 	const struct sock_fprog filter = { sizeof(only_icmp) / sizeof(only_icmp[0]), only_icmp };
+	int fd = socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC, htons(ether_type));
 
+	if (fd != -1 &&
+	    setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) == -1) {
+		close(fd);
+		return -1;
+	}
+	return fd;
+}
+
+bool
+address_probe_open(void)
+{
 	if (arp_fd == -1)
 		arp_fd = socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC, htons(ETH_P_ARP));
 	if (nd_fd == -1)
-		nd_fd = socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC, htons(ETH_P_IPV6));
-	return arp_fd != -1 && nd_fd != -1 &&
-	       setsockopt(nd_fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) == 0;
+		nd_fd = open_icmp_socket(ETH_P_IPV6, AT_NEXT_HEADER, IPPROTO_ICMPV6);
+	if (echo_fd == -1)
+		echo_fd = open_icmp_socket(ETH_P_IP, AT_PROTOCOL, IPPROTO_ICMP);
+	return arp_fd != -1 && nd_fd != -1 && echo_fd != -1;
 }
 
 bool
@@ -82,7 +97,8 @@ read_answers(int fd, struct address_probe *all, int n)
 
 		if (len == -1)
 			return;
-		if (!arp_nd_claim_read(frame, (size_t)len, &claim))
+		if (!arp_nd_claim_read(frame, (size_t)len, &claim) &&
+		    !arp_nd_echo_read(frame, (size_t)len, &claim))
 			continue;
 		for (int k = 0; k < n; k++)
 			note_answer(&all[k], &from, &claim);
@@ -92,10 +108,10 @@ read_answers(int fd, struct address_probe *all, int n)
 static void
 send_question(struct address_probe *p)
 {
-	const struct sockaddr_ll to = { .sll_family = AF_PACKET,
-		.sll_protocol = htons(p->target.family == 4 ? ETH_P_ARP : ETH_P_IPV6),
-		.sll_ifindex = p->ifindex };
+	struct sockaddr_ll to = { .sll_family = AF_PACKET, .sll_ifindex = p->ifindex };
 
+	memcpy(
+	    &to.sll_protocol, &p->frame[offsetof(struct ethhdr, h_proto)], sizeof(to.sll_protocol));
 	if (sendto(arp_fd, p->frame, p->len, 0, (const struct sockaddr *)&to, sizeof(to)) == -1)
 		p->error = errno;
 }
@@ -105,8 +121,8 @@ wait_for_answers(struct address_probe *all, int n, long ms)
 {
 	const struct itimerspec after = { .it_value = { ms / 1000, ms % 1000 * 1000000 } };
 	int timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
-	struct pollfd ready[] = { { timer, POLLIN, 0 }, { arp_fd, POLLIN, 0 },
-		{ nd_fd, POLLIN, 0 } };
+	struct pollfd ready[] = { { timer, POLLIN, 0 }, { arp_fd, POLLIN, 0 }, { nd_fd, POLLIN, 0 },
+		{ echo_fd, POLLIN, 0 } };
 
 	if (timer == -1 || timerfd_settime(timer, 0, &after, NULL) == -1)
 		err(FAILED, "timerfd");
@@ -115,6 +131,7 @@ wait_for_answers(struct address_probe *all, int n, long ms)
 			err(FAILED, "poll");
 		read_answers(arp_fd, all, n);
 		read_answers(nd_fd, all, n);
+		read_answers(echo_fd, all, n);
 	}
 	close(timer);
 }
@@ -125,6 +142,7 @@ address_probe_run(struct address_probe *all, int n, int wait_ms)
 	/* Discard what has arrived before the questions. */
 	read_answers(arp_fd, all, 0);
 	read_answers(nd_fd, all, 0);
+	read_answers(echo_fd, all, 0);
 	for (int attempt = 0; attempt < TRIES && n > 0; attempt++) {
 		for (int i = 0; i < n; i++)
 			send_question(&all[i]);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Asks Ethernet links who has an address, with ARP requests and neighbour solicitations. Needs
+ * Asks Ethernet links who has an address, with ARP, neighbour discovery and ICMP echo. Needs
  * CAP_NET_RAW; address_resolve.h does without. Decides nothing.
  */
 #ifndef SVIPCTL_ADDRESS_PROBE_H

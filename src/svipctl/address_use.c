@@ -80,6 +80,18 @@ find_subnet(const struct inquiry *q, const struct svip_addr *addr, const char *i
 	return NULL;
 }
 
+/* Finds the interface's first IPv4 address. Returns false if it has none. */
+static bool
+find_ipv4_address(const struct inquiry *q, const char *interface, struct svip_addr *found)
+{
+	for (const struct ifaddrs *a = q->own; a != NULL; a = a->ifa_next) {
+		if (a->ifa_addr != NULL && a->ifa_addr->sa_family == AF_INET &&
+		    is_on_interface(a, interface))
+			return svip_addr_from(a->ifa_addr, found);
+	}
+	return false;
+}
+
 /* Returns the entry of the interface itself, or NULL. */
 static const struct ifaddrs *
 find_interface(const struct inquiry *q, const char *interface)
@@ -217,6 +229,30 @@ add_node_requests(struct inquiry *q, const struct address_use *u, const struct s
 	}
 }
 
+/*
+ * With arp_ignore, a node also ignores a probe for its IPv4 address on another link. So send an
+ * echo request to that address through this MAC. The sender is this host's address on the
+ * link, so that the reply returns there.
+ */
+static void
+add_node_echoes(struct inquiry *q, const struct address_use *u, const struct sockaddr_ll *link,
+    const uint8_t *mac)
+{
+	struct svip_addr from;
+
+	if (!find_ipv4_address(q, u->interface, &from))
+		return;
+	for (const struct svip_addr *node = q->node; node < q->node + q->n_nodes; node++) {
+		struct address_probe *p;
+
+		if (node->family != 4 || find_subnet(q, node, u->interface) != NULL)
+			continue;
+		p = add_question(&q->requests, link->sll_ifindex, node);
+		p->len = arp_nd_echo(link->sll_addr, &from, node, mac, p->frame);
+		p->wants_unicast = true;
+	}
+}
+
 /* ---- the answers ---- */
 
 /* These are 00:00:5e:00:01:VRID for IPv4, and 00:00:5e:00:02:VRID for IPv6 (RFC 5798). */
@@ -264,10 +300,12 @@ follow_up(struct inquiry *q, const struct address_use *u)
 	const struct address_probe *p = find_question(&q->probes, link->sll_ifindex, &u->addr);
 	const uint8_t *mac = find_foreign_mac(q, p);
 
-	if (p->n_answers == 0)
+	if (p->n_answers == 0) {
 		add_request(q, u, link);
-	else if (mac != NULL)
+	} else if (mac != NULL) {
 		add_node_requests(q, u, link, mac);
+		add_node_echoes(q, u, link, mac);
+	}
 }
 
 static void

@@ -32,6 +32,7 @@ enum {
 	IPV4_CHECKSUM = 10,
 	CONTROL = 0xc0, /* the TOS of ICMP errors: RFC 1812 section 4.3.2.5 */
 	HOPS = 64,
+	ECHO_ID = 0x7376, /* tells the replies to arp_nd_echo() from those to ping */
 	TCP_LEN = 20,
 	TCP_CHECKSUM = 16,
 	/*
@@ -229,6 +230,27 @@ arp_nd_ask_at(const uint8_t mac[ARP_ND_MAC_LEN], const struct svip_addr *from,
 	return nd(ND_NEIGHBOR_SOLICIT, mac, from, whom, target, whom_mac, out);
 }
 
+size_t
+arp_nd_echo(const uint8_t mac[ARP_ND_MAC_LEN], const struct svip_addr *from,
+    const struct svip_addr *whom, const uint8_t whom_mac[ARP_ND_MAC_LEN],
+    uint8_t out[ARP_ND_LEN_MAX])
+{
+	uint8_t *packet = &out[ETH_HLEN];
+	struct cursor c;
+
+	assert(from->family == 4 && whom->family == 4);
+	cursor_write(&c, out, ARP_ND_LEN_MAX);
+	put_ether(&c, whom_mac, mac, ETH_P_IP);
+	put_ip(&c, IPPROTO_ICMP, 1, ICMP_LEN, from, whom);
+	cursor_put8(&c, ICMP_ECHO);
+	cursor_skip(&c, 3); /* the code and the checksum */
+	cursor_put16(&c, ECHO_ID);
+	cursor_put16(&c, 0);
+	put_checksum(packet, IPV4_LEN, IPV4_CHECKSUM, 0);
+	put_checksum(&packet[IPV4_LEN], ICMP_LEN, ICMP_CHECKSUM, 0);
+	return done(&c);
+}
+
 /* A probe is a request from the unspecified address. */
 size_t
 arp_nd_probe(
@@ -386,6 +408,22 @@ arp_nd_claim_read(const uint8_t *frame, size_t len, struct arp_nd_claim *claim)
 	uint16_t type = read_ether(&c, frame, len, claim->mac);
 
 	return type == ETH_P_ARP ? read_arp(&c, claim) : type == ETH_P_IPV6 && read_na(&c, claim);
+}
+
+bool
+arp_nd_echo_read(const uint8_t *frame, size_t len, struct arp_nd_claim *claim)
+{
+	struct cursor c;
+	uint16_t type = read_ether(&c, frame, len, claim->mac);
+	struct icmphdr icmp;
+	struct iphdr ip;
+
+	cursor_get(&c, &ip, sizeof(ip));
+	cursor_get(&c, &icmp, sizeof(icmp));
+	claim->addr = svip_addr_make(4, &ip.saddr);
+	return !c.bad && type == ETH_P_IP && ip.ihl == IPV4_LEN / 4 &&
+	       ip.protocol == IPPROTO_ICMP && icmp.type == ICMP_ECHOREPLY &&
+	       ntohs(icmp.un.echo.id) == ECHO_ID;
 }
 
 /*

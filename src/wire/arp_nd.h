@@ -63,6 +63,14 @@ size_t arp_nd_ask_at(const uint8_t mac[ARP_ND_MAC_LEN], const struct svip_addr *
     const struct svip_addr *whom, const uint8_t whom_mac[ARP_ND_MAC_LEN],
     const struct svip_addr *target, uint8_t out[ARP_ND_LEN_MAX]);
 
+/*
+ * Builds an ICMP echo request to the IPv4 address `whom`, at whom_mac. Its TTL is 1, so only a host
+ * that has this address answers it. Returns the length.
+ */
+size_t arp_nd_echo(const uint8_t mac[ARP_ND_MAC_LEN], const struct svip_addr *from,
+    const struct svip_addr *whom, const uint8_t whom_mac[ARP_ND_MAC_LEN],
+    uint8_t out[ARP_ND_LEN_MAX]);
+
 /* Returns a MAC address as text, such as 02:00:00:00:00:01 (text_of()). */
 const char *arp_nd_format_mac(const uint8_t mac[ARP_ND_MAC_LEN]);
 
@@ -78,6 +86,9 @@ struct arp_nd_claim {
  * not verified.
  */
 bool arp_nd_claim_read(const uint8_t *frame, size_t len, struct arp_nd_claim *);
+
+/* Returns true if a frame is a reply to arp_nd_echo(). The claim then has its sender. */
+bool arp_nd_echo_read(const uint8_t *frame, size_t len, struct arp_nd_claim *);
 
 /* A received TCP segment that opens a connection (SYN without ACK). */
 struct arp_nd_syn {

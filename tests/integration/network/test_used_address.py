@@ -89,6 +89,21 @@ def test_a_node_with_an_ipv6_address_is_recognised_on_another_interface(make_clu
 
 
 @pytest.mark.ci
+def test_a_node_that_answers_arp_only_for_the_interfaces_own_addresses_is_recognised(make_cluster):
+    """The stranger is a router, which could pass a packet on to a node."""
+    c = make_hosts(make_cluster)
+    mac = add_second_network(c)
+    for name in *c.nodes, "stranger":
+        netns.run(c.hosts[name].ns, "sysctl", "-w", "net.ipv4.conf.all.arp_ignore=1")
+    netns.run(c.hosts["stranger"].ns, "sysctl", "-w", "net.ipv4.ip_forward=1")
+    for net in "10.78.0.", "fd78::":
+        add_address(c, "stranger", f"{net}61", "eth1")
+        add_address(c, "h3", f"{net}63", "eth1")
+        assert_foreign(check(c, "eth1", f"{net}61"), mac)
+        assert check(c, "eth1", f"{net}63")[0] == USABLE
+
+
+@pytest.mark.ci
 def test_a_node_does_not_hide_another_machine_and_a_departed_one_does_not_count(make_cluster):
     c = make_hosts(make_cluster)
     mac = c.hosts["stranger"].mac
@@ -146,6 +161,23 @@ def test_setup_and_generate_refuse_a_used_address_unless_they_are_told_otherwise
         assert done.returncode == 0 and f'address   = {{ "{arguments[0]}" }}' in done.stdout, done
     done = c.svipctl("h1", *generate, "10.99.0.50")
     assert done.returncode == 0 and "cannot tell whether another machine uses 10.99.0.50" in done.stderr, done
+
+
+@pytest.mark.ci
+def test_proxy_arp_for_the_vip_does_not_keep_the_hosts_from_being_ready(make_cluster):
+    c = make_cluster(extra=["stranger"], start=False, probe=False)
+    c.start(svipd=False)
+    stranger = c.hosts["stranger"]
+    c.observer.excuse("stranger", VIP, "by proxy")
+    ip("link add behind type veth peer name far", "link set behind up", "link set far up",
+       f"route add {VIP} dev behind", ns=stranger.ns)
+    netns.run(stranger.ns, "sysctl", "-w", "net.ipv4.ip_forward=1", "net.ipv4.conf.eth0.proxy_arp=1")
+    assert_foreign(check(c, "eth0", VIP), stranger.mac)
+    for name in c.nodes:
+        c.start_svipd(name)
+    for name in c.nodes:
+        done = c.svipctl(name, "wait-ready", "90", timeout=110)
+        assert done.returncode == 0, done
 
 
 @pytest.mark.ci
