@@ -186,6 +186,7 @@ dbfilename=$rdb appendonly=yes appendfilename=$aof appenddirname=appendonlydir
 # These change nothing, or remove only what the block has begun to write, so they may follow a failure.
 HARMLESS = r"svipctl members|podman exec svipd svipctl wait-ready|jq .*|ls -lA|rm -rf /copy|rm -f (/copy/new|\S+\.part)"
 HARMLESS += r"|(ssh \S+|sh -c) .*; svipctl tune --dry-run; }|\[ -z .*"  # the README's last step
+HARMLESS += r"|mv metrics/svipd\.new metrics/svipd\.prom"  # An empty file must replace the old metrics.
 # Each line of these blocks is an alternative to the others.
 ALTERNATIVES = "./bootstrap demo", "ufw allow"
 
