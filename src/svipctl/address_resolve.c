@@ -59,13 +59,16 @@ on_message(void *ctx, const struct rtnl_info *info)
 		return;
 	for (struct address_probe *p = r->probe; p < r->probe + r->n; p++) {
 		if (entry->ifindex != p->ifindex || !svip_addr_same(&entry->addr, &p->target) ||
-		    p->error != ENODATA)
+		    p->n_answers > 0 || (p->error != 0 && p->error != ENODATA))
 			continue;
 		if (entry->state == NUD_REACHABLE && entry->has_mac)
 			memcpy(p->answer[p->n_answers++], entry->mac, ARP_ND_MAC_LEN);
 		if ((entry->state & (NUD_REACHABLE | NUD_INCOMPLETE | NUD_FAILED)) != 0)
 			p->error = 0;
-		r->is_verifying |= (entry->state & (NUD_STALE | NUD_DELAY | NUD_PROBE)) != 0;
+		if ((entry->state & (NUD_STALE | NUD_DELAY | NUD_PROBE)) != 0) {
+			p->error = EINPROGRESS;
+			r->is_verifying = true;
+		}
 	}
 }
 
@@ -102,6 +105,11 @@ address_resolve_run(struct address_probe *all, int n)
 	for (int waited_s = 0; waited_s < WAIT_MAX_S && r.is_verifying; waited_s += WAIT_S) {
 		sleep(WAIT_S);
 		r.is_verifying = false;
+		/* An entry that has failed may be gone already: see neigh_periodic_work(). */
+		for (struct address_probe *p = all; p < all + n; p++) {
+			if (p->error == EINPROGRESS)
+				p->error = 0;
+		}
 		read_table(&r, 4);
 		read_table(&r, 6);
 	}

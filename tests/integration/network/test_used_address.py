@@ -4,6 +4,7 @@
 import json
 import shutil
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 import netns
 import pytest
@@ -117,6 +118,19 @@ def test_a_node_does_not_hide_another_machine_and_a_departed_one_does_not_count(
     assert check(c, "eth0", "10.77.0.61")[0] == USABLE
     ip(f"neigh replace 10.77.0.61 lladdr {mac} dev eth0 nud stale", ns=c.hosts["h1"].ns)
     assert check(c, "eth0", "10.77.0.61", privileged=False)[0] == USABLE
+
+
+@pytest.mark.ci
+def test_an_old_cache_entry_that_fails_and_is_dropped_at_once_means_that_nobody_answers(make_cluster):
+    c = make_hosts(make_cluster)
+    ns = c.hosts["h1"].ns
+    netns.run(ns, "sysctl", "-w", "net.ipv4.neigh.eth0.delay_first_probe_time=2")  # It then fails between two looks.
+    ip(f"neigh add {OTHER} lladdr 02:00:00:00:00:62 dev eth0 nud stale", ns=ns)
+    with ThreadPoolExecutor() as pool:
+        result = pool.submit(check, c, "eth0", OTHER, privileged=False)
+        eventually(lambda: "FAILED" in netns.run(ns, "ip", "neigh", "show", OTHER), "the kernel gives up", patience=30)
+        ip(f"neigh del {OTHER} dev eth0", ns=ns)
+        assert result.result()[0] == USABLE
 
 
 @pytest.mark.ci
