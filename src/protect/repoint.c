@@ -410,7 +410,8 @@ is_due(int instance, const struct repair *r, const struct master_view *m)
 static bool
 is_unblockable(const struct master_view *m)
 {
-	bool is_replaced = m->down && !m->me && m->node != -1;
+	/* After a restart, a host name may confirm the local Redis only later. */
+	bool is_replaced = m->down && m->node != -1 && m->node != m->core->conf.self;
 	bool is_settled = m->failing == 0 && !m->overtaken;
 	bool has_started_so = slot_of(m->instance)->redis.role == ROLE_MASTER &&
 	                      !master_of(m->instance)->restart.demoted;
