@@ -13,8 +13,9 @@
 #include "wire/hiredis_codec.h"
 #include "wire/readiness_reply.h"
 
-enum { SETTING_MAX = 256 };    /* a longer value counts as unknown */
-enum { PORT_EVERY_MS = 1000 }; /* CONFIG SET can change a port at any time */
+enum { SETTING_MAX = 256 }; /* a longer value counts as unknown */
+/* CONFIG SET can change a port at any time. That matters to a replica only after a promotion. */
+enum { PORT_EVERY_MS = 1000, REPLICA_PORT_EVERY_MS = 5000 };
 
 /* ---- whether CONFIG works ---- */
 
@@ -182,7 +183,7 @@ redis_server_read_other_port(struct link *l)
 		return;
 	name = redis_server_auth(l)->tls != NULL ? "port" : "tls-port";
 	if (rconn_command(l->keep.conn, RCONN_WORDS("CONFIG", "GET", name), on_other_port, 0) == 0)
-		l->port_due = now + PORT_EVERY_MS;
+		l->port_due = now + (l->replica ? REPLICA_PORT_EVERY_MS : PORT_EVERY_MS);
 }
 
 static void

@@ -169,7 +169,7 @@ STORY(a_standby_that_is_in_sync_is_seldom_read)
 	run(12000);
 	mark();
 	run(20000);
-	BETWEEN(count("svipd.B > redis.B: INFO persistence replication"), 9, 11);
+	BETWEEN(count("svipd.B > redis.B: INFO persistence replication"), 6, 7);
 }
 
 /* ---- all hosts stop ---- */
