@@ -328,6 +328,9 @@ play_event(int event, const char *setting)
 	tests_memory = strcmp(setting, "crash-memcheck-enabled no") != 0;
 	start(.before = set_up_servers, .conf = of_sentinel || !tests_memory ? "" : setting,
 	    .down_after_ms = down_after_ms);
+	/* As in a cluster whose replicas have not resynchronised: see "Handovers". */
+	if (events[event].play == hand_over || events[event].play == reboot_master)
+		poll_replicas_together();
 	events[event].play();
 	run(WATCH_MS);
 }

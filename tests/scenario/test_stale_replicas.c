@@ -146,6 +146,7 @@ return_after_the_master_has_died(enum disk disk, int off_ms)
 	persist(C, disk);
 	tell_redis(B, "CONFIG SET replica-priority 0");
 	run(11000);
+	kill_svipd(C); /* An orderly stop would block it, whatever the peers know. */
 	shut_down(C);
 	run(off_ms);
 	power_off(A);
