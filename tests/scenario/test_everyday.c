@@ -17,7 +17,7 @@ enum {
 	WATCH_MS = 45000,   /* longer than Sentinel's timeout */
 	UNNOTICED_MS = 100, /* a shorter wait counts as none */
 	REPORT_MS = 200,    /* a Redis that crashes writes its report, and frees 1 GB */
-	MEMCHECK_MS = 9000, /* it tests that memory */
+	MEMCHECK_MS = 5000, /* it tests that memory, as in RESULTS.md */
 };
 
 static bool tests_memory; /* crash-memcheck-enabled */

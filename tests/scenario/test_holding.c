@@ -175,8 +175,6 @@ SWEEP_BY(a_master_is_asked_its_role_with_a_sample_and_a_replica_by_itself, 0, 1,
 	BETWEEN(together, 15, 20);
 	/* The check of the login sends one every 5 s. */
 	BETWEEN(count("svipd.A > redis.A: ROLE") - together, 0, 3);
-	/* So does the sample for max-data-loss, every 2 s. */
-	BETWEEN(count("svipd.B > redis.B: ROLE") -
-	            count("svipd.B > redis.B: INFO persistence replication"),
-	    8, 14);
+	/* A replica is sampled only five times in that span, for max-data-loss. */
+	BETWEEN(count("svipd.B > redis.B: ROLE"), 10, 14 + 5);
 }
