@@ -38,7 +38,7 @@
       changed_when: svipd_tune.rc in [0, 3] and (svipd_tune.stdout | from_json).changes | length > 0
       failed_when: svipd_tune.rc not in [0, 3]
 
-    - name: Show the changes
+    - name: Show the changes  # noqa: no-handler
       ansible.builtin.debug:
         msg: "{{ (svipd_tune.stdout | from_json).changes }}"
       when: svipd_tune is changed

@@ -15,8 +15,8 @@
 enum { DIFFERENCES_MAX = 200 };
 
 /*
- * The body of a request for a configuration in CONF_FORM_2, and the first line of the reply. svipd 1
- * ignores the body, and replies in its own form.
+ * The body of a request for a configuration in CONF_FORM_2, and the first line of the reply.
+ * svipd 1.6.2 ignores the body, and replies in its own form.
  */
 static const char form_2_line[] = "form = \"2\"\n";
 

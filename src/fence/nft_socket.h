@@ -68,8 +68,8 @@ int nft_socket_fenced(struct nft_socket *, enum nft_table, const char *name, int
     void (*each)(void *ctx, const struct nft_info *), void *ctx);
 
 /*
- * Computes a fingerprint of the tables' rules, fenced addresses and open ports. Returns 0, -EAGAIN if they
- * changed during the read, or another -errno.
+ * Computes a fingerprint of the tables' rules, fenced addresses and open ports. Returns 0,
+ * -EAGAIN if they changed during the read, or another -errno.
  */
 int nft_socket_print(struct nft_socket *, const char *name, uint64_t *);
 

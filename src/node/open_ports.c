@@ -80,8 +80,8 @@ read_listeners(const struct settings *set)
 
 /*
  * Finds the ports whose sockets look like the one at Redis' known port: they have the same user,
- * cgroup and backlog (listenToPort() in Redis' server.c). If Redis has no socket here, because it is
- * restarting or in a container, the last guess stays. Returns false if its other port may be
+ * cgroup and backlog (listenToPort() in Redis' server.c). If Redis has no socket here, because it
+ * is restarting or in a container, the last guess stays. Returns false if its other port may be
  * missing.
  */
 static bool

@@ -274,7 +274,7 @@ may_end_block(const struct max_loss_block *b, const struct timeline *log,
 	return dataset_contains(d, &in_sync);
 }
 
-/* Returns true if a Redis that may have been stopped with its svipd is not stale for that reason. */
+/* Returns true if the stop of its svipd is no reason to take this Redis for stale. */
 static bool
 has_ended_doubt(
     const struct max_loss_block *b, const struct master_view *m, const struct dataset *d)

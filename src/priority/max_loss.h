@@ -78,8 +78,8 @@ struct max_loss_block {
 	bool within;               /* this node's samples show that it is within the limit */
 	bool futile;               /* the caller sets this: see max_loss_is_wait_futile() */
 	/*
-	 * Its svipd was stopped, so a master may have gone on elsewhere. Nothing shows yet that it is
-	 * that master, or has had contact with it.
+	 * Its svipd was stopped, so a master may have gone on elsewhere. Nothing shows yet that it
+	 * is that master, or has had contact with it.
 	 */
 	bool stale;
 	bool calm;       /* it follows its master, and lacks hardly anything */

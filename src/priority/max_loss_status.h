@@ -31,7 +31,7 @@ struct max_loss_status {
 		 * unknown.
 		 */
 		uint16_t lacks_s;
-		/* With `beyond`: its node was stopped while a master went on, so that is no proof. */
+		/* With `beyond`: its node was stopped, so that is a doubt and no proof. */
 		bool stale;
 		bool blocked; /* svipd has set its replica-priority to 0 */
 	} node[SVIP_NODES_MAX];

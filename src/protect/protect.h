@@ -5,9 +5,9 @@
  *
  * A requested failover comes long before Sentinel's own, so the master is often alive, and what it
  * acknowledges from then on is lost. A pause has a limit: Sentinel's pings wait behind its paused
- * PUBLISH, and must not be what makes it fail over. There are two exceptions, in which the master may
- * be replaced at any time: while this node is cut off, and during a failover that svipd has requested
- * and cannot cancel.
+ * PUBLISH, and must not be what makes it fail over. There are two exceptions, in which the master
+ * may be replaced at any time: while this node is cut off, and during a failover that svipd has
+ * requested and cannot cancel.
  */
 #ifndef PROTECT_PROTECT_H
 #define PROTECT_PROTECT_H

@@ -51,7 +51,7 @@ void redis_conf_check(const struct redis_conf_server *, int n, redis_conf_report
 /* The last line for one setting in a main file and its includes. That is the one which counts. */
 struct redis_conf_setting {
 	bool is_found;
-	/* It is in an included file, after a line of the main file. A rewrite keeps only the latter. */
+	/* It is in an included file, after a line of the main file, which alone a rewrite keeps. */
 	bool is_overridden;
 	char value[PATH_MAX]; /* the rest of the line, with its quotes */
 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* max-data-loss by default: whom it waits for, also after an orderly stop, and who never notices. */
+/* max-data-loss by default: whom it waits for, also after a stop, and who never notices. */
 #include "scenario.h"
 
 #define BLOCK "svipd.? > redis.?: CONFIG SET replica-priority 0"
@@ -84,7 +84,7 @@ STORY(by_default_a_snapshot_that_is_older_than_the_replicas_does_not_replace_the
 	BETWEEN(lost_writes(), 2400, 2600);
 }
 
-/* at 0: the last snapshot is older than the replicas; 1: it is newer; 2: A saves at its shutdown. */
+/* at 0: the last snapshot is older than the replicas; 1: it is newer; 2: A saves as it stops. */
 SWEEP_BY(a_snapshot_without_an_offset_is_waited_for_only_if_it_is_the_newer_copy, 0, 2, 1)
 {
 	start(.before = run_redis_6);
