@@ -240,9 +240,13 @@ a_replica_is_chained(void)
 static const char *
 await_recovery(inspection *inspect, const struct schedule *s, bool with_svipd)
 {
-	const char *wrong = await(inspect, s, soon_ms(s));
+	const char *wrong = await(inspect, s, soon_ms(s) - STABLE_MS);
+	/* svipd's reports need a moment to show that Sentinel has just ended a chain. */
+	bool was_chained = a_replica_is_chained();
 
-	if (wrong == NULL || !with_svipd || !a_replica_is_chained())
+	if (wrong != NULL)
+		wrong = await(inspect, s, STABLE_MS);
+	if (wrong == NULL || !with_svipd || !(was_chained || a_replica_is_chained()))
 		return wrong;
 	verdict_broken(ENDS_WELL, REPLICA_CHAINED, "%s", wrong);
 	return await(inspect, s, s->failover_timeout_ms);
