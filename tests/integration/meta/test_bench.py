@@ -97,7 +97,7 @@ def test_only_an_action_with_a_condition_may_differ_in_a_minority_of_runs(action
 
 
 @pytest.mark.parametrize("event, hosts, setting, outage", [
-    ("kill", "table", "", 850), ("segfault", "table", "", 10000), ("segfault", "recommended", "", 1100),
+    ("kill", "table", "", 850), ("segfault", "table", "", 6000), ("segfault", "recommended", "", 1100),
     ("segfault", "table", "crash-memcheck-enabled no", 1100), ("kill-restart-small", "recommended", "", 6000)])
 def test_the_manual_states_what_a_crash_and_the_recommended_settings_cost(event, hosts, setting, outage):
     entries = everyday_table.read_entries(everyday_table.PAGE.read_text())
