@@ -313,5 +313,7 @@ max_loss_judge(struct max_loss_block *b, struct timeline *log, const struct mast
 	/* 5. Report a lack only for a block, and only while it may exceed the limit. */
 	if (b->within || !b->behind)
 		b->lack = (struct max_loss_lack){ .ms = 0 };
+
+	/* 6. A replica that is in step cannot exceed the limit soon. */
 	b->calm = d->linked && !b->behind && lack.ms <= TIMELINE_LAG_MS;
 }

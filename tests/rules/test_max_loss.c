@@ -89,6 +89,13 @@ return_unmeasured(void)
 	data.unlinked_s = INT32_MAX;
 }
 
+static void
+catch_up(void)
+{
+	data.linked = true;
+	data.at.offset = NOW;
+}
+
 TABLE(max_loss_judge, start,
     (max_loss_judge(&block, &timeline, &view, &data, LIMIT_MS, NOW), block.behind))
 {
@@ -106,4 +113,10 @@ TABLE(max_loss_judge, start,
 	ROW(5, "it is beyond the limit", fall_behind(), result && block.lack.ms > LIMIT_MS);
 	ROW(5, "the block ends without a measurement", follow_unsampled_master(),
 	    !result && !block.within && block.lack.ms == 0);
+	ROW(6, "it is in step", catch_up(), block.calm);
+	ROW(6, "its link has just broken", (catch_up(), data.linked = false), !block.calm);
+	ROW(6, "it lags within the limit", (data.linked = true, block.behind = false),
+	    !result && !block.calm);
+	ROW(6, "it is blocked, and cannot be measured",
+	    (timeline = (struct timeline){ 0 }, data.linked = true), result && !block.calm);
 }
