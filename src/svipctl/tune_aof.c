@@ -5,12 +5,10 @@
  */
 #include "tune_in.h"
 
-#include <glob.h>
 #include <limits.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -84,49 +82,26 @@ check_memory(const struct tune_server *s, const redisReply *info)
 
 /* ---- other servers in the same directory ---- */
 
-/* Returns true if the process has a file open whose path begins with this text. */
-static bool
-has_open(const char *process, const char *begin)
-{
-	glob_t fds = { 0 };
-	bool found = false;
-
-	(void)glob(text_of("%s/fd/*", process), GLOB_NOSORT, NULL, &fds);
-	for (size_t i = 0; i < fds.gl_pathc && !found; i++) {
-		char path[PATH_MAX] = "";
-
-		found = readlink(fds.gl_pathv[i], path, sizeof(path) - 1) > 0 &&
-		        strncmp(path, begin, strlen(begin)) == 0;
-	}
-	globfree(&fds);
-	return found;
-}
-
-/* Servers often share a directory, and differ only in dbfilename. Each would destroy this file. */
+/*
+ * Servers often share a directory, and differ only in dbfilename. Each would destroy the other's
+ * file. That server may be stopped, so nothing shows whose file it is.
+ */
 static const char *
 check_name_is_free(struct tune_server *s)
 {
-	const char *directory, *subdirectory, *name, *why;
-	char begin[PATH_MAX];
-	struct stat own, other;
-	glob_t all = { 0 };
+	const char *directory, *subdirectory, *name, *path, *why;
 
 	why = tune_server_get(s, "dir", &directory) ?:
 	    tune_server_get(s, "appenddirname", &subdirectory) ?:
 	    tune_server_get(s, "appendfilename", &name);
-	if (why != NULL || stat(directory ?: "", &own) == -1)
+	if (why != NULL || access(directory ?: "", X_OK) == -1)
 		return why ?: "its directory cannot be read";
-	snprintf(begin, sizeof(begin), "%s/%s%s%s", directory, subdirectory ?: "",
-	    subdirectory != NULL ? "/" : "", name ?: "appendonly.aof");
-	(void)glob("/proc/[0-9]*", GLOB_NOSORT, NULL, &all);
-	for (size_t i = 0; i < all.gl_pathc && why == NULL; i++) {
-		if (stat(text_of("%s/cwd", all.gl_pathv[i]), &other) == 0 &&
-		    other.st_dev == own.st_dev && other.st_ino == own.st_ino &&
-		    has_open(all.gl_pathv[i], begin))
-			why = text_of("another server writes to %s", begin);
-	}
-	globfree(&all);
-	return why;
+	name = name ?: "appendonly.aof";
+	path = subdirectory != NULL ? text_of("%s/%s/%s.manifest", directory, subdirectory, name)
+	                            : text_of("%s/%s", directory, name);
+	return access(path, F_OK) == 0
+	           ? text_of("%s exists, and may belong to another server", path)
+	           : NULL;
 }
 
 /* ---- the default user ---- */
@@ -141,8 +116,10 @@ allows_everything(const char *rule)
 		(void)redis_file_read_word(&rule, word);
 		if (strcasecmp(word, "+@all") == 0 || strcasecmp(word, "allcommands") == 0)
 			commands = true;
-		else if (strcasecmp(word, "-@all") == 0 || strcasecmp(word, "nocommands") == 0)
+		else if (word[0] == '-' || strcasecmp(word, "nocommands") == 0)
 			commands = false;
+		else if (strcasecmp(word, "resetkeys") == 0 || strcasecmp(word, "reset") == 0)
+			keys = false;
 		else if (strcmp(word, "~*") == 0 || strcasecmp(word, "allkeys") == 0)
 			keys = true;
 	} while (word[0] != '\0');
@@ -184,7 +161,8 @@ find_obstacle(struct tune_server *s, const redisReply *info, const char **next)
 	*next = "wait until it has; " TUNE_AGAIN;
 	if (strcmp(tune_info_text(info, "master_link_status"), "down") == 0)
 		return "this replica has not synchronised with its master";
-	*next = "give each server an appendfilename of its own, which needs a restart; " TUNE_AGAIN;
+	*next =
+	    "if it is an old file of this server, move it away. Otherwise give each server an appendfilename of its own, which needs a restart; " TUNE_AGAIN;
 	if ((why = check_name_is_free(s)) != NULL)
 		return why;
 	*next = "make room; " TUNE_AGAIN ". If you know that less will do, " BY_HAND;
@@ -226,4 +204,14 @@ tune_aof_wait(struct tune_server *s)
 		(void)poll(NULL, 0, POLL_MS);
 	}
 	return "the file is not complete after an hour";
+}
+
+bool
+tune_aof_has_base(struct tune_server *s)
+{
+	redisReply *info = conn_command(&s->conn, "INFO persistence");
+	long long size = tune_info_number(info, "aof_base_size");
+
+	freeReplyObject(info);
+	return size > 0;
 }

@@ -31,12 +31,15 @@ read_address(const char **at, char word[PATH_MAX], bool *is_optional)
 	return word[0] != '\0';
 }
 
-/* Returns true if this host has the address: on that interface, or on any if it is NULL. */
+/*
+ * Returns true if this host has the address on that interface, in one subnet with `neighbour`. Any
+ * interface will do if that is NULL.
+ */
 static bool
-has_address(const char *interface, const struct svip_addr *addr)
+has_address(const char *interface, const struct svip_addr *addr, const struct svip_addr *neighbour)
 {
 	struct ifaddrs *all;
-	struct svip_addr own;
+	struct svip_addr own, mask;
 	bool found = false;
 
 	if (getifaddrs(&all) == -1)
@@ -46,7 +49,9 @@ has_address(const char *interface, const struct svip_addr *addr)
 		size_t len = strcspn(a->ifa_name, ":");
 
 		found = a->ifa_addr != NULL && svip_addr_from(a->ifa_addr, &own) &&
-		        svip_addr_same(&own, addr) &&
+		        svip_addr_same(&own, addr) && a->ifa_netmask != NULL &&
+		        svip_addr_from(a->ifa_netmask, &mask) &&
+		        svip_addr_beside(neighbour, &own, &mask) &&
 		        (interface == NULL || (strlen(interface) == len &&
 		                                  strncmp(a->ifa_name, interface, len) == 0));
 	}
@@ -57,7 +62,7 @@ has_address(const char *interface, const struct svip_addr *addr)
 /* What a `bind` means for one VIP, from the least to the most. */
 enum reach {
 	REACH_OTHER_NETWORKS,
-	REACH_SAME_NETWORK, /* it names an address of the same family on the VIP's interface */
+	REACH_SAME_NETWORK, /* it names an address in the VIP's subnet, on its interface */
 	REACH_NAMED,
 	REACH_ALL,
 };
@@ -76,7 +81,7 @@ classify_address(const char *word, const struct set_instance *in, const struct s
 		return REACH_ALL;
 	if (svip_addr_same(&addr, vip))
 		return REACH_NAMED;
-	return !svip_addr_loopback(&addr) && has_address(in->interface, &addr)
+	return !svip_addr_loopback(&addr) && has_address(in->interface, &addr, vip)
 	           ? REACH_SAME_NETWORK
 	           : REACH_OTHER_NETWORKS;
 }
@@ -113,7 +118,7 @@ check_addresses_exist(const char *bind, const struct svip_addr *vip)
 		if (is_optional || !svip_addr_parse(word, &addr) || addr.family == vip->family)
 			continue;
 		if (!svip_addr_same(&addr, &any4) && !svip_addr_same(&addr, &any6) &&
-		    !has_address(NULL, &addr))
+		    !has_address(NULL, &addr, &addr))
 			return text_of("it names %s, which this host no longer has", word);
 	}
 	return NULL;
@@ -183,8 +188,8 @@ add_vip(struct tune *t, struct tune_server *s, struct bind *b, const struct set_
 		why = "it names single addresses, and the sysctl for the VIP is out of reach";
 	else if (reach == REACH_OTHER_NETWORKS)
 		why = text_of(
-		    "it has no IPv%d address of %s, so adding %s would open Redis to another network",
-		    vip->family, in->interface, text_addr(vip));
+		    "it has no address of %s in the subnet of %s, so adding that would open Redis to another network",
+		    in->interface, text_addr(vip));
 	else
 		why = check_addresses_exist(b->from, vip);
 	if (why != NULL) {

@@ -115,6 +115,8 @@ const char *tune_server_save(const struct tune_server *, const char *name, const
 bool tune_aof_check(struct tune *, struct tune_server *);
 /* Waits until the append-only file is complete. */
 const char *tune_aof_wait(struct tune_server *);
+/* Returns true if Redis has completed an append-only file since it started. */
+bool tune_aof_has_base(struct tune_server *);
 
 /* ---- the settings ---- */
 

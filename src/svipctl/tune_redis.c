@@ -199,6 +199,25 @@ may_change(struct tune *t, struct tune_server *s, const struct setting *x, bool 
 	return true;
 }
 
+/*
+ * Without a complete file, `appendonly yes` in redis.conf would make Redis start empty. Any
+ * failover saves the running value there, and one may have done so during the wait.
+ */
+static const char *
+turn_off_aof(struct tune_server *s, const struct setting *x, const char *failure)
+{
+	char why[TEXT_MAX];
+	struct setting now = *x;
+
+	snprintf(why, sizeof(why), "%s", failure);
+	if (tune_server_set(s, x->name, "no") != NULL)
+		return text_of("%s. The setting is still on, without a complete file", why);
+	if (read_saved_value(s, &now) == 1 && tune_server_save(s, x->name, "no") != NULL)
+		return text_of(
+		    "%s. %s has appendonly yes, so Redis would start empty", why, s->file);
+	return text_of("%s", why);
+}
+
 static const char *
 change_setting(
     const struct tune *t, struct tune_server *s, const struct setting *x, const char *value)
@@ -210,9 +229,9 @@ change_setting(
 			printf("wait  %s writes its append-only file\n", s->name);
 		fflush(stdout);
 		why = tune_aof_wait(s);
-		/* Otherwise the next failover would save the setting without a complete file. */
-		if (why != NULL && x->must_set && tune_server_set(s, x->name, "no") != NULL)
-			return text_of("%s. The setting is on, but not saved", why);
+		/* An interrupted run may have turned it on. */
+		if (why != NULL && (x->must_set || !tune_aof_has_base(s)))
+			return turn_off_aof(s, x, why);
 	}
 	return why == NULL && x->must_save ? tune_server_save(s, x->name, value) : why;
 }

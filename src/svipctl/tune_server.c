@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -40,6 +41,9 @@ tune_connect(struct conn *c, const struct set_auth *auth, const struct svip_host
 	reply = conn_auth(c, auth->user[0] != '\0' ? auth->user : NULL, auth->password);
 	why = tune_check_reply(c, reply);
 	freeReplyObject(reply);
+	/* That error repeats the arguments, and so the password. */
+	if (why != NULL && strstr(why, "unknown command") != NULL)
+		return "it does not know the command AUTH";
 	return why;
 }
 
@@ -115,14 +119,26 @@ tune_server_check_saving(
 /*
  * Redis may rewrite the file at any moment, to record a new role. Replacing the file could undo
  * that. An appended line can only be lost, and then to a rewrite that saves the running value.
+ *
+ * Redis names the file, and its user owns the directory. So write with that user's permissions.
  */
 const char *
 tune_server_save(const struct tune_server *s, const char *name, const char *value)
 {
 	bool has_heading = tune_file_has_line(s->file, HEADING);
+	long long user = tune_file_read_number(text_of("/proc/%d/status", (int)s->pid), "Uid:");
+	long long group = tune_file_read_number(text_of("/proc/%d/status", (int)s->pid), "Gid:");
+	const char *why;
 
-	return tune_file_append(
+	if (user == -1 || group == -1)
+		return "its process has ended";
+	(void)setfsgid((gid_t)group);
+	(void)setfsuid((uid_t)user);
+	why = tune_file_append(
 	    s->file, text_of("%s%s %s", has_heading ? "" : HEADING "\n", name, value), false);
+	(void)setfsuid(geteuid());
+	(void)setfsgid(getegid());
+	return why;
 }
 
 /* ---- the process and its file ---- */

@@ -111,7 +111,7 @@ tune_unit(struct tune *t, struct tune_server *s, json_t *units)
 		tune_leave(t, s->name, "unit",
 		    units == NULL ? "systemd does not answer" : "no unit is known to run it",
 		    "by hand, give the unit that starts it TimeoutStartSec=infinity, LimitCORE=1 and RestartSec=1 under [Service]; afterwards: «systemctl daemon-reload». That does not end this message");
-		return true;
+		return units != NULL;
 	}
 	for (int key = 0; key < RECOMMENDATION_UNIT_KEYS; key++) {
 		if (!change_unit(t, s->unit, (enum recommendation_unit_key)key) &&

@@ -318,9 +318,9 @@ class Cluster:
             raise RuntimeError(f"{key} runs already on {host.name}")
         host.procs[key] = netns.spawn(host.ns, argv, host.dir / f"{key}.log", **kw)
 
-    def start_redis(self, name, instance=None):
+    def start_redis(self, name, instance=None, before=()):
         """Starts Redis of one instance, or of all. The first time h1 is the master of the others; later as Redis
-        and Sentinel have written it into its configuration."""
+        and Sentinel have written it into its configuration. `before` is a command that starts it."""
         host = self.hosts[name]
         for inst in [instance] if instance else self.instances:
             directory = host.dir / f"redis-{inst.port}.d"
@@ -330,7 +330,7 @@ class Cluster:
                 conf.write_text(
                     f"port {inst.port}\nbind * -::*\nprotected-mode no\ndir {directory}\n" + REDIS_LINES + self._redis_lines
                     + (f"replicaof {self.known_as('h1')} {inst.port}\n" if name != "h1" else ""))
-            self._spawn(host, f"redis-{inst.port}", [server("server"), str(conf)])
+            self._spawn(host, f"redis-{inst.port}", [*before, server("server"), str(conf)])
 
     def start_sentinel(self, name):
         host = self.hosts[name]

@@ -5,6 +5,7 @@ import json
 import os
 import pty
 import select
+import shutil
 import signal
 import subprocess
 from pathlib import Path
@@ -225,6 +226,8 @@ def test_a_narrow_bind_gets_the_vip_and_no_other_network(make_cluster, vip):
     narrow_bind(c, "h3")
     assert "another network" in list_left(tune(c, "h3"))["bind"]
     assert vip not in get(c, "h3", "bind")["bind"] + conf(c, "h3").read_text()
+    c.write_config("h3", c.config().replace(vip, "2001:db8:1::50" if family == 6 else "203.0.113.50"))
+    assert "another network" in list_left(tune(c, "h3"))["bind"], "the VIP is routed to eth0"
     c.write_config("h3", c.config(client_check='"7000"'))
     assert tune(c, "h3")["tuned"] and vip not in get(c, "h3", "bind")["bind"], "a proxy has the VIP"
 
@@ -236,6 +239,8 @@ def test_the_first_append_only_file_needs_room_and_a_default_user(make_cluster):
     assert "of memory" in list_left(tune(c, "h1", before=no_memory))["appendonly"]
     text = conf(c, "h1").read_text()
     append(conf(c, "h1"), "user default off\n")
+    assert "user default" in list_left(tune(c, "h1"))["appendonly"]
+    conf(c, "h1").write_text(text + "user default on nopass ~* &* +@all -@write\n")
     assert "user default" in list_left(tune(c, "h1"))["appendonly"]
     conf(c, "h1").write_text(text + "user default off ~* &* +@all\n")
     assert tune(c, "h1")["tuned"]
@@ -267,14 +272,20 @@ def test_an_interrupted_run_saves_nothing_early_and_the_next_finishes(make_clust
     assert call(c, "h1", "GET", "k") == "kept" and get(c, "h1", "appendonly")["appendonly"] == "yes"
 
 
-def test_an_append_only_file_that_fails_is_turned_off_again(make_cluster):
+@pytest.mark.parametrize("before", ["nothing", "a rewrite", "an interrupted run"])
+def test_an_append_only_file_that_fails_is_turned_off_again(make_cluster, before):
     c = start_servers(make_cluster, hosts=1)
     call(c, "h1", "SET", "k", "v")
     call(c, "h1", "CONFIG", "SET", "rdb-key-save-delay", 30_000_000)
     pid = c.hosts["h1"].procs["redis-6379"].pid
+    if before == "an interrupted run":
+        call(c, "h1", "CONFIG", "SET", "appendonly", "yes")
     with subprocess.Popen(isolate(c, "h1", format_tune(c, "h1", "--yes", "-j")),
                           stdout=subprocess.PIPE) as process:
         children = Path(f"/proc/{pid}/task/{pid}/children")
+        eventually(children.read_text, "Redis writes", patience=60)
+        if before == "a rewrite":
+            call(c, "h1", "CONFIG", "REWRITE")
 
         def has_ended():
             for child in children.read_text().split():
@@ -283,7 +294,11 @@ def test_an_append_only_file_that_fails_is_turned_off_again(make_cluster):
         eventually(has_ended, "tune ends", every=0.5, patience=60)
         assert "failed to write" in list_left(json.load(process.stdout))["appendonly"]
     assert get(c, "h1", "appendonly") == {"appendonly": "no"}
-    assert "appendonly" not in conf(c, "h1").read_text()
+    call(c, "h1", "CONFIG", "SET", "rdb-key-save-delay", 0)
+    eventually(lambda: not children.read_text(), "Redis has given up")
+    call(c, "h1", "SAVE")
+    restart(c, "h1")
+    assert call(c, "h1", "GET", "k") == "v"
 
 
 def test_several_masters_are_tuned_and_share_no_append_only_file(make_cluster):
@@ -297,8 +312,39 @@ def test_several_masters_are_tuned_and_share_no_append_only_file(make_cluster):
     append(conf(c, "h3", 6380), f"dir {conf(c, 'h3').parent}\ndbfilename second.rdb\n")
     c.start_redis("h3", instances[1])
     c.wait_replicas("h1")
-    assert "another server writes" in list_left(tune(c, "h3"))["appendonly"]
+    assert "another server" in list_left(tune(c, "h3"))["appendonly"]
     assert get(c, "h3", "appendonly", port=6380) == {"appendonly": "no"}
+
+
+def test_an_append_only_file_that_nobody_has_open_is_not_overwritten(make_cluster):
+    """It may be that of a stopped server in the same directory."""
+    c = start_servers(make_cluster, hosts=1)
+    call(c, "h1", "CONFIG", "SET", "appendonly", "yes")
+    eventually(lambda: "aof_rewrite_in_progress:0" in call(c, "h1", "INFO"), "the file is complete")
+    call(c, "h1", "CONFIG", "SET", "appendonly", "no")
+    call(c, "h1", "SET", "k", "newer")
+    detail = list_left(tune(c, "h1"))["appendonly"]
+    assert "another server" in detail and get(c, "h1", "appendonly") == {"appendonly": "no"}
+    Path(detail.split()[0]).rename(c.dir / "old")
+    assert tune(c, "h1")["tuned"]
+    restart(c, "h1")
+    assert call(c, "h1", "GET", "k") == "newer"
+
+
+def test_root_writes_no_file_that_redis_could_not_write(make_cluster):
+    c = start_servers(make_cluster, hosts=1)
+    c.kill_redis("h1")
+    for directory in c.dir, c.hosts["h1"].dir:
+        directory.chmod(0o755)
+    shutil.chown(conf(c, "h1").parent, "nobody")
+    as_nobody = "setpriv --reuid=nobody --regid=nogroup --clear-groups --pdeathsig=keep"
+    c.start_redis("h1", before=as_nobody.split())
+    eventually(lambda: call(c, "h1", "PING"), "Redis runs")
+    text = conf(c, "h1").read_text()
+    assert "Permission denied" in list_left(tune(c, "h1", "--cache"))["crash-memcheck-enabled"]
+    assert conf(c, "h1").read_text() == text
+    shutil.chown(conf(c, "h1"), "nobody")
+    assert tune(c, "h1", "--cache")["tuned"]
 
 
 def test_with_tls_and_an_acl_user_it_does_what_that_user_may(make_cluster):
@@ -322,6 +368,13 @@ def test_with_tls_and_an_acl_user_it_does_what_that_user_may(make_cluster):
     assert ("Package-Blacklist" in list_changed(result)) == Path("/etc/apt/apt.conf.d").exists()
     c.write_key("wrong", name="password")
     assert "WRONGPASS" in list_left(tune(c, "h1"))[None]
+
+
+def test_an_error_that_repeats_the_password_is_not_shown(make_cluster):
+    c = start_servers(make_cluster, hosts=1, redis='rename-command AUTH ""\n')
+    c.settings["redis-password-file"] = f'"{c.write_key("s3cret", name="password")}"'
+    result = tune(c, "h1")
+    assert "AUTH" in list_left(result)[None] and "s3cret" not in json.dumps(result)
 
 
 def test_a_redis_in_a_container_gets_what_is_safe_without_its_files(make_cluster):
