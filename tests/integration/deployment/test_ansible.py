@@ -123,6 +123,20 @@ def test_a_used_address_a_failed_run_and_a_removal_without_auto_failover(make_cl
     removed(c, hosts, ansible, record)
 
 
+def test_the_removal_refuses_while_a_replica_is_blocked(make_cluster):
+    c, hosts = debians(make_cluster)
+    ansible = c.add(Ansible(c, hosts, built("deb/svipd_*.deb")))
+    ansible.play("install.yml", "-e", '{"svipd_settings": {"max-data-loss": "3s"}}')
+    c.writer()
+    with c.redis("h3") as redis:
+        redis.call("CONFIG", "SET", "masterauth", "wrong")
+        redis.call("CLIENT", "KILL", "TYPE", "master")
+        netns.eventually(lambda: redis.call("CONFIG", "GET", "replica-priority")[1] == "0",
+                         "the replica is blocked", patience=60)
+    before = pids(c)
+    assert "blocked a replica" in ansible.play("remove.yml", fails=True) and pids(c) == before
+
+
 def keep_starting(host, unit):
     """Restarts a unit, which systemd then calls "activating" although its program works."""
     write(host.path(f"/etc/systemd/system/{unit}.service.d/slow.conf"),

@@ -6,6 +6,21 @@
     fail_msg: This removes svipd from the whole cluster. For one host, see "Remove or replace a host" in OPERATE.md.
     quiet: true
 
+- name: Find out whether svipd has blocked a local replica
+  ansible.builtin.command: grep -qsE '^[0-9]+ [0-9]+ [a-z]+ blocked ' /etc/svipd/svipd.conf.priorities
+  register: svipd_block
+  check_mode: false
+  changed_when: false
+  failed_when: false
+
+- name: Check that no replica would keep priority 0
+  ansible.builtin.assert:
+    that: svipd_block.rc != 0
+    fail_msg: >-
+      svipd has blocked a replica on this host. After the removal, Sentinel could never promote it.
+      See "Leaving svipd" in MIGRATE.md.
+    quiet: true
+
 - name: Find out whether svipd is running
   ansible.builtin.import_tasks: running.yml
 
