@@ -113,7 +113,14 @@ STORY(not_from_a_node_that_has_lost_only_the_master)
 {
 	start();
 	cut(A, B);
-	run(12000);
+	run(10000);
+	hands_off();
+	/* Its replica then lacks more than max-data-loss. */
+	expect(5000, "svipd.B > redis.B: CONFIG SET replica-priority 0");
+	CHECK(count(STEER) == 1 && longest_outage() <= TICK_MS + 1);
+	never(FAILOVER);
+	mark();
+	run(5000);
 	hands_off();
 	CHECK(longest_outage() <= TICK_MS + 1);
 }
