@@ -30,7 +30,6 @@ dist_doc_DATA += \
 # Timelines of RESULTS.md.
 plotsdir = $(docdir)/bench
 dist_plots_DATA = \
-	%D%/bench/away-empty-limit.svg \
 	%D%/bench/away-empty.svg \
 	%D%/bench/cold-start.svg \
 	%D%/bench/cut.svg \

@@ -14,7 +14,7 @@ import moves
 import scenes
 from automatic import call, firewall, info
 from cluster import HEARTBEAT_PORT
-from everyday_hosts import Booted, Hosts, SmallDisk
+from everyday_hosts import Booted, Hosts, SmallDisk, Tuned
 from netns import now, run
 from observer import Writer
 from ways import VIP
@@ -100,6 +100,15 @@ EVENTS = {
     "standbys": Event(f"Both standbys are off for {ABSENT} s", lose_standbys),
     "sentinels": Event("Two Sentinels stop", scenes.sentinels_down),
 }
+# The recommended settings of Redis' unit change these events, so there systemd restarts Redis after the signal.
+SIGNALS = {"segfault": "SEGV", "kill-restart-small": "KILL"}
+
+
+def choose_event(name: str, kind: str) -> Event:
+    if kind != "recommended" or name not in SIGNALS:
+        return EVENTS[name]
+    command = f"systemctl kill --kill-who=main -s {SIGNALS[name]} redis-server"
+    return EVENTS[name]._replace(hosts=Tuned, play=type_on_master(command))
 
 
 def record_outcome(c: Hosts, writer: Writer, t0: float) -> dict[str, Any]:
@@ -126,7 +135,7 @@ def record_outcome(c: Hosts, writer: Writer, t0: float) -> dict[str, Any]:
 
 def play_event(name: str, kind: str, setting: str, folder: Path) -> dict[str, Any]:
     """Returns the record of one run, whose logs are kept in the folder."""
-    event = EVENTS[name]
+    event = choose_event(name, kind)
     with event.hosts(kind, setting, event.redis) as c, logs.kept(c, folder) as note:
         try:
             c.start()

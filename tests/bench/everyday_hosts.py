@@ -26,7 +26,7 @@ class Kind(NamedTuple):
 RECOMMENDED = Kind(
     "hosts with the recommended settings",
     "appendonly yes\nmin-replicas-to-write 1\nreplica-ignore-disk-write-errors yes\n" + scenes.NO_MEMCHECK,
-    failover_timeout=10000, svipd={"fence": '"nftables"', "max-data-loss": '"10s"'})
+    failover_timeout=10000, svipd={"fence": '"nftables"'})
 KINDS = {"table": Kind("the table's hosts", "appendonly yes\n"),
          "typical": Kind("hosts with only snapshots", "repl-diskless-sync no\n", down_after=5000),
          "recommended": RECOMMENDED}
@@ -83,6 +83,15 @@ class Booted(Hosts):
         for name, server in self.servers.items():
             for log, unit in (("svipd", "svipd"), ("sentinel", "redis-sentinel"), ("redis-6379", "redis-server")):
                 (self.hosts[name].dir / f"{log}.log").write_text(server.journal("-o", "short-precise", "-u", unit))
+
+
+class Tuned(Booted):
+    """`svipctl tune` has run on each host, so the units have the recommended settings, too."""
+
+    def start(self) -> None:
+        super().start()
+        for server in self.servers.values():
+            server.sh("svipctl wait-ready 90; svipctl tune --yes")
 
 
 class SmallDisk(Hosts):

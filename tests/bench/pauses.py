@@ -40,7 +40,7 @@ def hand_over(c: Svipd, kind: str, holder: str) -> None:
 
 def measure_series(kind: str, release: Optional[str]) -> list[Handover]:
     series = []
-    with Svipd(aof=True, hurry=False, release=release) as c:
+    with Svipd(aof=True, hurry=False, release=release, keys={"auto-failover": "on"}) as c:
         c.start()
         holder = moves.wait_ready(c)
         writer = c.writer(rate=scenes.RATE, timeout=scenes.TIMEOUT)

@@ -149,6 +149,15 @@ def moves_table(records):
                   sum(r["full_syncs"] for r in rows), sum(r["lost"] for r in rows)) + "\n")
 
 
+def tabulate_tuned_crashes(records: list[everyday_table.Record]) -> str:
+    runs = everyday_table.select_runs(everyday_table.Entry("segfault", "recommended", "", ""), records)
+    if not runs:
+        return ""
+    return ("### A crash with 1 GB under systemd, after `svipctl tune`\n\n"
+            + head("runs", "outage, s: median", "slowest", "writes lost", texts=0)
+            + row(len(runs), median_outage(runs), seconds(max(map(outage, runs))), sum(r["lost"] for r in runs)) + "\n")
+
+
 def compare_everyday(records: list[everyday_table.Record]) -> str:
     """The measured waits of "What happens when", and a line for each of its entries that is off."""
     if not any(r["bench"] == "everyday" for r in records):
@@ -382,7 +391,7 @@ def markdown(records, out, details=True):
     """The tables that help to choose a tool; draws the timelines into out/. The details are for developers: single seeds, and the
     earlier release."""
     records = [r for r in records if details or r.get("who") != VERSION]
-    text = preface(records) + scene_tables(records) + moves_table(records)
+    text = preface(records) + scene_tables(records) + tabulate_tuned_crashes(records) + moves_table(records)
     text += twins_table(records, "twin", "situations", situation_text, details)
     text += twins_table(records, "sequence", "sequences", sequence_text, details)
     text += steady_table(records)

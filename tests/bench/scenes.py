@@ -265,7 +265,6 @@ SCENES = {
     "restart-empty": (slow_restart, "Redis is down for 3 s, replicas empty", None, False),
     "restart-all": (restart_all, "Redis is restarted on all hosts at once", None, False),
     "away-empty": (power, "power is off for 40 s, replicas empty", lambda c: c.boot("h1"), False),
-    "away-empty-limit": (power, "power is off for 40 s, replicas empty, max-data-loss", lambda c: c.boot("h1"), False),
     "cut": (short_cut, "a cut of 5 s", None, False),
     "cold-start": (cold_start, "cold start, the master 10 s late", None, False),
     "reset": (reset, f"the master's host is reset, and loads for {RESET_LOAD} s", None, False),
@@ -282,19 +281,16 @@ SCENES = {
 }
 BIG = ("segfault", "segfault-untested")  # these need 3 GB, and a core for the memory test
 # What happens 3 s before the event.
-BEFORE = {"restart-behind": fall_behind, "restart-empty": rebuild, "away-empty": rebuild_late, "away-empty-limit": rebuild_late,
+BEFORE = {"restart-behind": fall_behind, "restart-empty": rebuild, "away-empty": rebuild_late,
           "power-loading": load_slowly, "kill-saving": save_slowly, "planned-saving": save_slowly,
           "reset": prepare_long_load, "restart-clean": add_slow_data, **dict.fromkeys(BIG, fill_memory)}
-AOF = ("restart-behind", "restart-empty", "away-empty", "away-empty-limit", "cold-start")  # so that waiting for the master keeps all data
-KEYS = {"away-empty-limit": {"max-data-loss": '"10s"'}}  # of svipd.conf
+AOF = ("restart-behind", "restart-empty", "away-empty", "cold-start")  # so that waiting for the master keeps all data
 OPTIONS = {"power-loading": {"redis": "min-replicas-to-write 1\n"}, "power-stall": {"slow_disk": True},
            "segfault-untested": {"redis": NO_MEMCHECK}}  # of Way
 ANNOUNCED = ("planned", "planned-saving", "reboot")  # svipd goes on serving until the moment suits Sentinel
 
 
 def applies(way, scene):
-    if scene in KEYS:
-        return issubclass(WAYS[way], Svipd)
     return scene != "manager-kill" or WAYS[way].manager is not None
 
 
@@ -308,7 +304,7 @@ def run(way, scene, timing, folder, loaded=False):
     """The record of one run, whose logs are kept in the folder. RuntimeError or AssertionError when it couldn't be done.
     loaded: while redis-benchmark does its worst."""
     event, _, later, moves = SCENES[scene]
-    with WAYS[way](timing, aof=scene in AOF, keys=KEYS.get(scene), **OPTIONS.get(scene, {})) as c, logs.kept(c, folder) as note:
+    with WAYS[way](timing, aof=scene in AOF, **OPTIONS.get(scene, {})) as c, logs.kept(c, folder) as note:
         c.start()
         with c.redis("h1") as r:
             r.call("SAVE")

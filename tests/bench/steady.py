@@ -19,7 +19,7 @@ def measure(seconds, write, only=OF, baseline=None):
     with ExitStack() as stack:
         clusters = {name: stack.enter_context(WAYS[name]()) for name in OF if name in only}
         if baseline:
-            clusters[VERSION] = stack.enter_context(Svipd(release=baseline))
+            clusters[VERSION] = stack.enter_context(Svipd(release=baseline, keys={"auto-failover": "on"}))
         clusters["bare"] = stack.enter_context(RedisPy())
         for c in clusters.values():
             c.start()

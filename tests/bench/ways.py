@@ -107,10 +107,10 @@ class Way(Cluster):
 
 
 class Svipd(Way):
-    """As `svipctl config generate` sets it up."""
+    """With its built-in defaults."""
 
     name, title, manager = "svipd", "svipd", "svipd"
-    keys = {"auto-failover": "on"}
+    keys = {"auto-failover": None}  # leaves out the line that Cluster would write
 
     def boot_host(self, host):
         self.start_svipd(host.name, wait=False)

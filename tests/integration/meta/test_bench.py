@@ -98,7 +98,7 @@ def test_only_an_action_with_a_condition_may_differ_in_a_minority_of_runs(action
 
 @pytest.mark.parametrize("event, hosts, setting, outage", [
     ("kill", "table", "", 850), ("segfault", "table", "", 6000), ("segfault", "recommended", "", 1100),
-    ("segfault", "table", "crash-memcheck-enabled no", 1100), ("kill-restart-small", "recommended", "", 6000)])
+    ("segfault", "table", "crash-memcheck-enabled no", 1100), ("kill-restart-small", "recommended", "", 800)])
 def test_the_manual_states_what_a_crash_and_the_recommended_settings_cost(event, hosts, setting, outage):
     entries = everyday_table.read_entries(everyday_table.PAGE.read_text())
     wait, = (entry.wait for entry in entries if entry[:3] == (event, hosts, setting))
@@ -119,6 +119,12 @@ def test_the_readme_has_five_rows_and_does_not_take_a_crash_for_a_kill():
             for scene, outage in (("kill", 840), ("segfault", 9000), ("segfault-untested", 1100))]
     rows = report.headline(runs).splitlines()[2:]
     assert len(rows) == 5 and rows[0].startswith("| the master's Redis is killed | 0.84 s |")
+
+
+def test_the_crash_on_tuned_hosts_counts_only_their_runs():
+    crash = {**POWER, "event": "segfault", "hosts": "recommended", "lost": 1}
+    runs = [{**crash, "outage": ms} for ms in (800, 900, 1400)] + [{**crash, "hosts": "table", "outage": 6000}]
+    assert "| 3 | 0.90 | 1.4 | 3 |" in report.tabulate_tuned_crashes(runs)
 
 
 def test_at_most_two_clusters_with_a_gigabyte_run_at_a_time(monkeypatch):
