@@ -246,12 +246,15 @@ STORY(a_replica_that_has_kept_running_without_its_svipd_is_not_stale)
 	CHECK(is_left_as_found());
 }
 
-/* A is replaced only when its host is down, so it boots as a master. */
+/*
+ * A is replaced only when its host is down, so it boots as a master. With the default timeout,
+ * Sentinel would demote it before it takes the last master for dead.
+ */
 STORY(a_former_master_is_not_promoted_in_place_of_the_last_one)
 {
 	int last, other;
 
-	start(.before = aof_everywhere, .conf = "handover-on-stop = off");
+	start(.before = aof_everywhere, .conf = "handover-on-stop = off", .down_after_ms = 5000);
 	shut_down(A);
 	run(40000);
 	last = master();
