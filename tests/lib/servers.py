@@ -97,6 +97,10 @@ class Server(Machine):
                            (f"var/lib/{r}/.keep", "")):
             write(self.root / path, text, *owner)
 
+    def _install_scripts(self):
+        for script in "shell.sh", "redis-files.sh":  # The manual names the path in the package.
+            write(self.usr / "share/svipd" / script, (REPO / "etc" / script).read_text())
+
     def _install_svipd(self, settings):
         unit = (Path(program("svipd")).parent / "etc/svipd.service").read_text()
         prefix = self.usr / re.search("ExecStart=/usr/(.*)sbin/svipd", unit)[1]
@@ -104,8 +108,7 @@ class Server(Machine):
                              ("libexec/svipd/stop-or-leave", REPO / "etc/stop-or-leave")):
             (prefix / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(source, prefix / name)
-        for script in "shell.sh", "redis-files.sh":  # The manual names the path in the package.
-            write(self.usr / "share/svipd" / script, (REPO / "etc" / script).read_text())
+        self._install_scripts()
         add_missing_libraries(self.system, self.usr)
         for file, line in (("passwd", f"svipd:x:{UID}:{UID}::/:/usr/sbin/nologin\n"), ("group", f"svipd:x:{UID}:\n")):
             path = self.root / "etc" / file

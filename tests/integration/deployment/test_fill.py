@@ -48,7 +48,8 @@ class OldHost(DefaultUserHost):
             write(self.root / path, text, *owner)
 
     def _install_svipd(self, settings):
-        """It has none."""
+        """It has none, only the copy of /usr/share/svipd that the procedure asks for."""
+        self._install_scripts()
 
     def use_old_client(self):
         """Before 6.2, redis-cli has no option -e."""
