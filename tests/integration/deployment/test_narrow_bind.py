@@ -105,9 +105,9 @@ def wait_for_refusal(c, name, vip):
 
     def is_reported():
         said = read_status()
-        if vip is None:
-            return said and not re.search("clients (are|would be) refused", said)
-        return f"clients are refused at {vip}: " in said or f"held {vip}, clients would be refused" in said
+        refused = [each for each in (*VIPS, "the VIP")
+                   if f"clients are refused at {each}: " in said or f"held {each}, clients would be refused" in said]
+        return vip in refused if vip else said and not refused
     eventually(is_reported, read_status, patience=40, every=0.5)
 
 
