@@ -247,14 +247,15 @@ STORY(a_replica_that_has_kept_running_without_its_svipd_is_not_stale)
 }
 
 /*
- * A is replaced only when its host is down, so it boots as a master. With the default timeout,
- * Sentinel would demote it before it takes the last master for dead.
+ * A is replaced only when its host is down, so it boots as a master. at is Sentinel's timeout. With
+ * the default of 30 s, Sentinel demotes A before it takes the last master for dead. With 5 s, svipd
+ * has to do that.
  */
-STORY(a_former_master_is_not_promoted_in_place_of_the_last_one)
+SWEEP_BY(a_former_master_is_not_promoted_in_place_of_the_last_one, 5000, 30000, 25000)
 {
 	int last, other;
 
-	start(.before = aof_everywhere, .conf = "handover-on-stop = off", .down_after_ms = 5000);
+	start(.before = aof_everywhere, .conf = "handover-on-stop = off", .down_after_ms = at);
 	shut_down(A);
 	run(40000);
 	last = master();
