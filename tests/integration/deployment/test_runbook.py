@@ -574,8 +574,9 @@ def test_one_of_two_flushalls_is_undone(make_cluster, undone):
 
 @on_hosts
 def test_a_replica_with_more_data_than_the_master_is_saved(make_cluster, product):
-    """The master restarts from an old snapshot. It cannot write another, so the replicas cannot copy it."""
-    c, h1, h2, h3 = begin(make_cluster, product, redis="repl-diskless-sync no\n", auto_failover="off")
+    """The master restarts from an old snapshot. It cannot write another, so the replicas cannot copy it. It must go on answering
+    PING: after MISCONF, Sentinel would promote a replica, which ends the situation before an operator can act."""
+    c, h1, h2, h3 = begin(make_cluster, product, redis="repl-diskless-sync no\nstop-writes-on-bgsave-error no\n", auto_failover="off")
     call(c, "h1", "SAVE")
     keys = fill(c, "h1", "precious")
     eventually(lambda: all(call(c, name, "EXISTS", keys[-1]) for name in c.nodes), "the replicas have all writes")
