@@ -24,6 +24,8 @@ static struct {
 	void (*done)(void);
 	ev_timer timer;
 	bool fence_open, egress;
+	svip_ms
+	    fence_opened; /* when the kernel had accepted the test's tables, which can take long */
 	struct rtnl_work work;
 	svip_ms added; /* when the test addresses were added */
 	svip_ms end;   /* the deadline for the kernel to remove them */
@@ -124,7 +126,7 @@ on_check_progress(struct ev_loop *loop, ev_timer *w, int revents)
 {
 	svip_ms now = clock_ms();
 
-	if (now - t.is.when >= FENCE_PROBE_MS)
+	if (now - t.fence_opened >= FENCE_PROBE_MS)
 		selftest_fini();
 	if (t.waits[0] || t.waits[1])
 		look_for_addresses(now);
@@ -161,6 +163,7 @@ selftest_start(struct ev_loop *loop, bool touch, void (*done)(void))
 	    t.is.clocksource, sizeof(t.is.clocksource));
 	if (touch) {
 		rc = proven ? 0 : fence_probe_start(&t.egress);
+		t.fence_opened = clock_ms();
 		t.fence_open = !proven && rc == 0;
 		t.is.nftables = -rc;
 		t.seen[0] = t.seen[1] = false;

@@ -256,6 +256,15 @@ def half(tmp_path_factory):
     return preload(tmp_path_factory, "halfnft")
 
 
+@pytest.mark.ci
+@no_asan
+def test_a_slow_transaction_does_not_make_the_self_test_miss_nftables(make_cluster, tmp_path_factory):
+    with preload(tmp_path_factory, "slownft")():
+        c = make_cluster(hosts=1, lease=4.0, probe=False)
+    eventually(lambda: "self-test: " in c.hosts["h1"].log(), "the self-test has ended")
+    assert "nftables missing" not in c.hosts["h1"].log()
+
+
 def test_the_vip_moves_and_is_fenced_on_this_kernel_and_check_says_how(make_cluster):
     """`soak kernel` runs this on Linux 5.10, in an emulator."""
     c = make_cluster(lease=4.0, down_after=30000)
