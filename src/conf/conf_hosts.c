@@ -155,10 +155,14 @@ const char *
 conf_metrics(struct conf_loader *l, const struct conf_value *v, void *to)
 {
 	struct svip_addr a;
-	struct svip_host h;
+	struct svip_host h = { .port = 0 };
 
+	if (conf_port(l, v, &h.port) == NULL) {
+		*(struct svip_host *)to = h;
+		return NULL;
+	}
 	if (!svip_host_parse(v->text, 0, &h) || !svip_host_addr(&h, &a) || h.port == 0)
-		return "is not ADDRESS:PORT or [IPv6]:PORT";
+		return "is not PORT, ADDRESS:PORT or [IPv6]:PORT";
 	if (host_address_is_multicast(&a))
 		return "is a multicast address";
 	*(struct svip_host *)to = h;

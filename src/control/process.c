@@ -140,28 +140,39 @@ check_health(struct health_check *check)
 	return true;
 }
 
+/* Returns where to serve the metrics. A port alone means this node's own address. */
+static struct svip_host
+locate_metrics(const struct settings *set)
+{
+	struct svip_host at = set->metrics;
+
+	if (at.port != 0 && at.name[0] == '\0' && set->self != -1)
+		snprintf(at.name, sizeof(at.name), "%s", svip_addr_shown(&set->node[set->self]));
+	return at;
+}
+
 static void
 export_metrics(struct ev_loop *loop)
 {
-	const struct svip_host *want = &ipc_client_settings()->metrics;
+	const struct svip_host want = locate_metrics(ipc_client_settings());
 	static struct log_limit limit;
 	struct svip_addr at;
 	int rc;
 
-	if (svip_host_same(want, &listens))
+	if (svip_host_same(&want, &listens))
 		return;
 	http_fini();
 	listens = (struct svip_host){ .port = 0 };
-	if (want->port == 0 || !svip_host_addr(want, &at))
+	if (want.port == 0 || !svip_host_addr(&want, &at))
 		return;
-	rc = http_init(loop, &at, want->port,
+	rc = http_init(loop, &at, want.port,
 	    &(struct http_source){ make_page, check_health, &ipc_client_snapshot()->endpoints });
 	if (rc == 0) {
-		listens = *want;
-		log_notice("metrics: http://%s/metrics", text_host(want));
+		listens = want;
+		log_notice("metrics: http://%s/metrics", text_host(&want));
 	} else {
 		log_seldom(&limit, LOG_EVERY_MS, "metrics-listen %s: %s; will keep retrying",
-		    text_host(want), strerror(-rc));
+		    text_host(&want), strerror(-rc));
 	}
 }
 

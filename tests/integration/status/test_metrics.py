@@ -206,6 +206,17 @@ def test_a_flood_of_readers_costs_no_lease_and_no_move(make_cluster, record):
     assert connections > 100 and cost < 0.25, f"{connections} connections, {cost:.0%} of a core"
 
 
+@pytest.mark.ci
+@pytest.mark.parametrize("family", [4, 6])
+def test_a_port_alone_is_open_only_at_each_nodes_own_address(make_cluster, family):
+    c = make_cluster(probe=False, family=family, settings={"metrics-listen": PORT})
+    for name in c.nodes:
+        eventually(lambda: _answers(Web(c, name)), "it listens")
+        sockets = netns.run(c.hosts[name].ns, "ss", "-Hltn", f"sport = :{PORT}").splitlines()
+        own = f"[{c.address(name)}]" if family == 6 else c.address(name)
+        assert [line.split()[3] for line in sockets] == [f"{own}:{PORT}"]
+
+
 def test_metrics_begin_and_end_with_a_reload(make_cluster):
     c = make_cluster(probe=False)
     assert not _answers(Web(c, "h1"))
