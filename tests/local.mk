@@ -202,6 +202,7 @@ unit_tests = \
 	%D%/unit/test_claim \
 	%D%/unit/test_clock \
 	%D%/unit/test_node_query \
+	%D%/unit/test_closed_ports \
 	%D%/unit/test_conf \
 	%D%/unit/test_conf_compare \
 	%D%/unit/test_conf_digest \

@@ -11,6 +11,8 @@
 #include <string.h>
 
 #include "net/tcp_list.h"
+#include "os/clock.h"
+#include "os/cpu_budget.h"
 
 enum {
 	AGAIN_MS = 1000, /* the least time between two scans */
@@ -59,6 +61,8 @@ on_connection(void *ctx, const struct diag_info *info)
 static void
 scan_sockets(const struct report *r)
 {
+	const uint64_t begin_us = clock_work_us();
+
 	scan.report = r;
 	scan.n_vips = 0;
 	scan.found = false;
@@ -74,7 +78,8 @@ scan_sockets(const struct report *r)
 	(void)tcp_list(TCP_LISTEN, NULL, 0, on_listener, NULL);
 	(void)tcp_list(TCP_ESTABLISHED, NULL, 0, on_connection, NULL);
 	scan.made = r->snapshot->made;
-	scan.next = r->now + (scan.found ? AGAIN_MS : CALM_MS);
+	scan.next =
+	    r->now + max_ms(scan.found ? AGAIN_MS : CALM_MS, cpu_budget_scan_pause_ms(begin_us));
 }
 
 void

@@ -10,7 +10,7 @@
 
 /*
  * Adds those ports to `used`, for connections that end in a socket of this host. The result may be
- * a second old.
+ * a second old, or older if the host has so many connections that a scan exceeds its CPU budget.
  */
 void closed_ports_find(const struct report *, int instance, struct svip_ports *used);
 
