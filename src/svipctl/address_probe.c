@@ -79,8 +79,6 @@ note_answer(
 	/* The kernel also gives this type to the frames of other VLANs on a trunk. */
 	if (from->sll_pkttype == PACKET_OTHERHOST)
 		return;
-	if (p->wants_unicast && from->sll_pkttype != PACKET_HOST)
-		return;
 	if (p->n_answers < ADDRESS_PROBE_ANSWERS_MAX && !address_probe_has_answer(p, claim->mac))
 		memcpy(p->answer[p->n_answers++], claim->mac, ARP_ND_MAC_LEN);
 }
@@ -94,14 +92,17 @@ read_answers(int fd, struct address_probe *all, int n)
 		struct arp_nd_claim claim;
 		ssize_t len = recvfrom(fd, frame, sizeof(frame), MSG_DONTWAIT,
 		    (struct sockaddr *)&from, &(socklen_t){ sizeof(from) });
+		bool is_echo;
 
 		if (len == -1)
 			return;
-		if (!arp_nd_claim_read(frame, (size_t)len, &claim) &&
-		    !arp_nd_echo_read(frame, (size_t)len, &claim))
+		is_echo = arp_nd_echo_read(frame, (size_t)len, &claim);
+		if (!is_echo && !arp_nd_claim_read(frame, (size_t)len, &claim))
 			continue;
-		for (int k = 0; k < n; k++)
-			note_answer(&all[k], &from, &claim);
+		for (int k = 0; k < n; k++) {
+			if (all[k].is_echo == is_echo)
+				note_answer(&all[k], &from, &claim);
+		}
 	}
 }
 

@@ -17,8 +17,7 @@ struct address_probe {
 	struct svip_addr target;
 	uint8_t frame[ARP_ND_LEN_MAX];
 	size_t len;
-	/* Ignore answers to all hosts, which may be meant for another question. */
-	bool wants_unicast;
+	bool is_echo; /* only an echo reply answers it, and that answers nothing else */
 
 	int error; /* an errno if the question could not be asked, and otherwise 0 */
 	int n_answers;

@@ -169,20 +169,43 @@ add_question(struct round *r, int ifindex, const struct svip_addr *target)
 }
 
 /*
- * A probe has no sender address, so it works on any link. Linux answers it only for an address of
- * its own, and for IPv4 on every interface (arp_process()). So a probe for a node's address shows
- * the MAC address that this node has on the VIP's link.
+ * Returns the interface's link-local address. If it has none, this makes one from its MAC address
+ * (RFC 4291, appendix A).
+ */
+static struct svip_addr
+choose_link_local(const struct inquiry *q, const char *interface)
+{
+	const uint8_t *mac = get_link(find_interface(q, interface))->sll_addr;
+	struct svip_addr addr = { 6, 128,
+		{ 0xfe, 0x80, [8] = mac[0] ^ 2, mac[1], mac[2], 0xff, 0xfe, mac[3], mac[4],
+		    mac[5] } };
+	const struct ifaddrs *own = find_subnet(q, &addr, interface);
+
+	if (own != NULL)
+		(void)svip_addr_from(own->ifa_addr, &addr);
+	return addr;
+}
+
+/*
+ * A probe needs no sender in the target's subnet, so it works on any link. Linux answers it for an
+ * address of its own, and for IPv4 on every interface (arp_process()). So a probe for a node's
+ * address shows the MAC address that this node has on the VIP's link.
+ *
+ * An IPv4 probe has no sender address. One for IPv6 must have one, or it would make an address that
+ * is still tentative a duplicate for good (RFC 4862, section 5.4.3).
  */
 static void
 add_probe(struct inquiry *q, const char *interface, const struct svip_addr *target)
 {
 	const struct sockaddr_ll *link = get_link(find_interface(q, interface));
+	const struct svip_addr from = target->family == 6 ? choose_link_local(q, interface)
+	                                                  : (struct svip_addr){ .family = 4 };
 	struct address_probe *p;
 
 	if (find_question(&q->probes, link->sll_ifindex, target) != NULL)
 		return;
 	p = add_question(&q->probes, link->sll_ifindex, target);
-	p->len = arp_nd_probe(link->sll_addr, target, p->frame);
+	p->len = arp_nd_ask(link->sll_addr, &from, target, NULL, p->frame);
 	if (!address_probe_open() && target->family == 6 &&
 	    find_subnet(q, target, interface) == NULL)
 		p->error = ENETUNREACH;
@@ -204,65 +227,29 @@ add_request(struct inquiry *q, const struct address_use *u, const struct sockadd
 }
 
 /*
- * A node answers a probe for its IPv6 address only on the interface that has it. On another link,
- * send the question for the VIP to that address, through this MAC: only the node can answer that.
- * The sender is link-local, so that no router forwards it.
- */
-static void
-add_node_requests(struct inquiry *q, const struct address_use *u, const struct sockaddr_ll *link,
-    const uint8_t *mac)
-{
-	static const struct svip_addr link_local = { 6, 128, { 0xfe, 0x80 } };
-	const struct ifaddrs *subnet = find_subnet(q, &link_local, u->interface);
-	struct svip_addr from;
-
-	if (u->addr.family != 6 || subnet == NULL || !svip_addr_from(subnet->ifa_addr, &from))
-		return;
-	for (const struct svip_addr *node = q->node; node < q->node + q->n_nodes; node++) {
-		struct address_probe *p;
-
-		if (node->family != 6 || find_subnet(q, node, u->interface) != NULL)
-			continue;
-		p = add_question(&q->requests, link->sll_ifindex, &u->addr);
-		p->len = arp_nd_ask_at(link->sll_addr, &from, node, mac, &u->addr, p->frame);
-		p->wants_unicast = true;
-	}
-}
-
-/*
- * With arp_ignore, a node also ignores a probe for its IPv4 address on another link. So send an
- * echo request to that address through this MAC. The sender is this host's address on the
- * link, so that the reply returns there.
+ * The probes do not show every MAC address of a node. It may have a virtual one, as with
+ * keepalived's use_vmac. On another link than that of its own address, it also ignores the probe if
+ * that is for IPv6, or if it has arp_ignore. So send an echo request to each node through this MAC.
+ * The sender is an address of this host on the link, so that the reply returns there.
  */
 static void
 add_node_echoes(struct inquiry *q, const struct address_use *u, const struct sockaddr_ll *link,
     const uint8_t *mac)
 {
-	struct svip_addr from;
-
-	if (!find_ipv4_address(q, u->interface, &from))
-		return;
 	for (const struct svip_addr *node = q->node; node < q->node + q->n_nodes; node++) {
+		struct svip_addr from = choose_link_local(q, u->interface);
 		struct address_probe *p;
 
-		if (node->family != 4 || find_subnet(q, node, u->interface) != NULL)
+		if (find_own_address(q, node) != NULL ||
+		    (node->family == 4 && !find_ipv4_address(q, u->interface, &from)))
 			continue;
 		p = add_question(&q->requests, link->sll_ifindex, node);
 		p->len = arp_nd_echo(link->sll_addr, &from, node, mac, p->frame);
-		p->wants_unicast = true;
+		p->is_echo = true;
 	}
 }
 
 /* ---- the answers ---- */
-
-/* These are 00:00:5e:00:01:VRID for IPv4, and 00:00:5e:00:02:VRID for IPv6 (RFC 5798). */
-static bool
-is_vrrp_mac(const uint8_t *mac)
-{
-	static const uint8_t iana[] = { 0x00, 0x00, 0x5e, 0x00 };
-
-	return memcmp(mac, iana, sizeof(iana)) == 0 && (mac[4] == 1 || mac[4] == 2);
-}
 
 static bool
 is_nodes_mac(const struct inquiry *q, int ifindex, const uint8_t *mac)
@@ -276,7 +263,7 @@ is_nodes_mac(const struct inquiry *q, int ifindex, const uint8_t *mac)
 	for (int i = 0; i < q->requests.n; i++) {
 		const struct address_probe *p = &q->requests.probe[i];
 
-		if (p->wants_unicast && p->ifindex == ifindex && address_probe_has_answer(p, mac))
+		if (p->is_echo && p->ifindex == ifindex && address_probe_has_answer(p, mac))
 			return true;
 	}
 	return is_own_mac(q, mac) && is_node(q);
@@ -287,7 +274,7 @@ static const uint8_t *
 find_foreign_mac(const struct inquiry *q, const struct address_probe *p)
 {
 	for (int i = 0; p != NULL && i < p->n_answers; i++) {
-		if (!is_vrrp_mac(p->answer[i]) && !is_nodes_mac(q, p->ifindex, p->answer[i]))
+		if (!is_nodes_mac(q, p->ifindex, p->answer[i]))
 			return p->answer[i];
 	}
 	return NULL;
@@ -300,12 +287,10 @@ follow_up(struct inquiry *q, const struct address_use *u)
 	const struct address_probe *p = find_question(&q->probes, link->sll_ifindex, &u->addr);
 	const uint8_t *mac = find_foreign_mac(q, p);
 
-	if (p->n_answers == 0) {
+	if (p->n_answers == 0)
 		add_request(q, u, link);
-	} else if (mac != NULL) {
-		add_node_requests(q, u, link, mac);
+	else if (mac != NULL)
 		add_node_echoes(q, u, link, mac);
-	}
 }
 
 static void

@@ -11,7 +11,7 @@
 #include "wire/arp_nd.h"
 
 enum address_verdict {
-	ADDRESS_USABLE, /* nobody answers for it, or only nodes and VRRP do */
+	ADDRESS_USABLE, /* nobody answers for it, or only nodes do */
 	ADDRESS_UNKNOWN,
 	ADDRESS_FOREIGN,
 };

@@ -33,6 +33,7 @@ enum {
 	CONTROL = 0xc0, /* the TOS of ICMP errors: RFC 1812 section 4.3.2.5 */
 	HOPS = 64,
 	ECHO_ID = 0x7376, /* tells the replies to arp_nd_echo() from those to ping */
+	ECHO_LEN = ICMP_LEN + ARP_ND_MAC_LEN,
 	TCP_LEN = 20,
 	TCP_CHECKSUM = 16,
 	/*
@@ -222,32 +223,27 @@ arp_nd_ask(const uint8_t mac[ARP_ND_MAC_LEN], const struct svip_addr *a,
 }
 
 size_t
-arp_nd_ask_at(const uint8_t mac[ARP_ND_MAC_LEN], const struct svip_addr *from,
-    const struct svip_addr *whom, const uint8_t whom_mac[ARP_ND_MAC_LEN],
-    const struct svip_addr *target, uint8_t out[ARP_ND_LEN_MAX])
-{
-	assert(from->family == 6 && whom->family == 6 && target->family == 6);
-	return nd(ND_NEIGHBOR_SOLICIT, mac, from, whom, target, whom_mac, out);
-}
-
-size_t
 arp_nd_echo(const uint8_t mac[ARP_ND_MAC_LEN], const struct svip_addr *from,
     const struct svip_addr *whom, const uint8_t whom_mac[ARP_ND_MAC_LEN],
     uint8_t out[ARP_ND_LEN_MAX])
 {
+	const bool v4 = whom->family == 4;
 	uint8_t *packet = &out[ETH_HLEN];
 	struct cursor c;
 
-	assert(from->family == 4 && whom->family == 4);
+	assert(from->family == whom->family);
 	cursor_write(&c, out, ARP_ND_LEN_MAX);
-	put_ether(&c, whom_mac, mac, ETH_P_IP);
-	put_ip(&c, IPPROTO_ICMP, 1, ICMP_LEN, from, whom);
-	cursor_put8(&c, ICMP_ECHO);
+	put_ether(&c, whom_mac, mac, v4 ? ETH_P_IP : ETH_P_IPV6);
+	put_ip(&c, v4 ? IPPROTO_ICMP : IPPROTO_ICMPV6, 1, ECHO_LEN, from, whom);
+	cursor_put8(&c, v4 ? ICMP_ECHO : ICMP6_ECHO_REQUEST);
 	cursor_skip(&c, 3); /* the code and the checksum */
 	cursor_put16(&c, ECHO_ID);
 	cursor_put16(&c, 0);
+	cursor_put(&c, whom_mac, ARP_ND_MAC_LEN);
+	if (!v4)
+		return finish(&c, ECHO_LEN, IPPROTO_ICMPV6, 2 * IP6_LEN);
 	put_checksum(packet, IPV4_LEN, IPV4_CHECKSUM, 0);
-	put_checksum(&packet[IPV4_LEN], ICMP_LEN, ICMP_CHECKSUM, 0);
+	put_checksum(&packet[IPV4_LEN], ECHO_LEN, ICMP_CHECKSUM, 0);
 	return done(&c);
 }
 
@@ -410,20 +406,35 @@ arp_nd_claim_read(const uint8_t *frame, size_t len, struct arp_nd_claim *claim)
 	return type == ETH_P_ARP ? read_arp(&c, claim) : type == ETH_P_IPV6 && read_na(&c, claim);
 }
 
+/* Reads an IP header without options. Returns true if ICMP or ICMPv6 follows it. */
+static bool
+read_icmp_sender(struct cursor *c, uint16_t type, struct svip_addr *sender)
+{
+	struct ip6_hdr ip6;
+	struct iphdr ip;
+
+	if (type == ETH_P_IPV6) {
+		cursor_get(c, &ip6, sizeof(ip6));
+		*sender = svip_addr_make(6, &ip6.ip6_src);
+		return ip6.ip6_nxt == IPPROTO_ICMPV6;
+	}
+	cursor_get(c, &ip, sizeof(ip));
+	*sender = svip_addr_make(4, &ip.saddr);
+	return type == ETH_P_IP && ip.ihl == IPV4_LEN / 4 && ip.protocol == IPPROTO_ICMP;
+}
+
 bool
 arp_nd_echo_read(const uint8_t *frame, size_t len, struct arp_nd_claim *claim)
 {
 	struct cursor c;
 	uint16_t type = read_ether(&c, frame, len, claim->mac);
-	struct icmphdr icmp;
-	struct iphdr ip;
+	bool is_icmp = read_icmp_sender(&c, type, &claim->addr);
+	struct icmphdr echo; /* ICMPv6 has the same layout */
 
-	cursor_get(&c, &ip, sizeof(ip));
-	cursor_get(&c, &icmp, sizeof(icmp));
-	claim->addr = svip_addr_make(4, &ip.saddr);
-	return !c.bad && type == ETH_P_IP && ip.ihl == IPV4_LEN / 4 &&
-	       ip.protocol == IPPROTO_ICMP && icmp.type == ICMP_ECHOREPLY &&
-	       ntohs(icmp.un.echo.id) == ECHO_ID;
+	cursor_get(&c, &echo, sizeof(echo));
+	cursor_get(&c, claim->mac, ARP_ND_MAC_LEN);
+	return !c.bad && is_icmp && ntohs(echo.un.echo.id) == ECHO_ID &&
+	       echo.type == (type == ETH_P_IP ? ICMP_ECHOREPLY : ICMP6_ECHO_REPLY);
 }
 
 /*

@@ -56,16 +56,8 @@ size_t arp_nd_ask(const uint8_t mac[ARP_ND_MAC_LEN], const struct svip_addr *,
     const struct svip_addr *whom, const uint8_t *whom_mac, uint8_t out[ARP_ND_LEN_MAX]);
 
 /*
- * Builds a neighbour solicitation for `target` that is sent to another IPv6 address, `whom`, at
- * whom_mac. Only a host that has both addresses answers it. Returns the length.
- */
-size_t arp_nd_ask_at(const uint8_t mac[ARP_ND_MAC_LEN], const struct svip_addr *from,
-    const struct svip_addr *whom, const uint8_t whom_mac[ARP_ND_MAC_LEN],
-    const struct svip_addr *target, uint8_t out[ARP_ND_LEN_MAX]);
-
-/*
- * Builds an ICMP echo request to the IPv4 address `whom`, at whom_mac. Its TTL is 1, so only a host
- * that has this address answers it. Returns the length.
+ * Builds an ICMP or ICMPv6 echo request to the address `whom`, at whom_mac. Its TTL is 1, so only a
+ * host that has this address answers it. Its data is whom_mac. Returns the length.
  */
 size_t arp_nd_echo(const uint8_t mac[ARP_ND_MAC_LEN], const struct svip_addr *from,
     const struct svip_addr *whom, const uint8_t whom_mac[ARP_ND_MAC_LEN],
@@ -87,7 +79,10 @@ struct arp_nd_claim {
  */
 bool arp_nd_claim_read(const uint8_t *frame, size_t len, struct arp_nd_claim *);
 
-/* Returns true if a frame is a reply to arp_nd_echo(). The claim then has its sender. */
+/*
+ * Returns true if a frame is a reply to arp_nd_echo(). The claim then has its sender, and the MAC to
+ * which the request was sent. A host with a virtual MAC may answer from another one.
+ */
 bool arp_nd_echo_read(const uint8_t *frame, size_t len, struct arp_nd_claim *);
 
 /* A received TCP segment that opens a connection (SYN without ACK). */

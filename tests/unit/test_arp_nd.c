@@ -185,6 +185,32 @@ checksums_hold_for_any_address(void **state)
 }
 
 static void
+an_echo_reply_names_the_mac_to_which_the_request_went(void **state)
+{
+	static const uint8_t virtual[6] = { 0, 0, 0x5e, 0, 1, 7 };
+	static const struct {
+		const struct svip_addr *addr;
+		size_t at_protocol, at_type;
+		uint8_t reply;
+	} cases[] = { { &v4, 23, 34, 0 }, { &v6, 20, 54, 129 } };
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		uint8_t frame[ARP_ND_LEN_MAX];
+		size_t len = arp_nd_echo(mac, cases[i].addr, cases[i].addr, virtual, frame);
+		struct arp_nd_claim claim;
+
+		assert_false(arp_nd_echo_read(frame, len, &claim));
+		frame[cases[i].at_type] = cases[i].reply;
+		assert_true(arp_nd_echo_read(frame, len, &claim));
+		assert_true(svip_addr_same(&claim.addr, cases[i].addr));
+		assert_memory_equal(claim.mac, virtual, sizeof(virtual));
+		assert_false(arp_nd_echo_read(frame, len - 1, &claim));
+		frame[cases[i].at_protocol] = 17;
+		assert_false(arp_nd_echo_read(frame, len, &claim));
+	}
+}
+
+static void
 announcements_and_answers_are_claims(void **state)
 {
 	static const struct {
@@ -623,6 +649,7 @@ main(void)
 		cmocka_unit_test(a_question_goes_to_one_neighbour_or_to_all_who_could_be_it),
 		cmocka_unit_test(a_question_claims_the_address_that_asks),
 		cmocka_unit_test(checksums_hold_for_any_address),
+		cmocka_unit_test(an_echo_reply_names_the_mac_to_which_the_request_went),
 		cmocka_unit_test(announcements_and_answers_are_claims),
 		cmocka_unit_test(padding_behind_a_frame_does_not_matter),
 		cmocka_unit_test(probes_and_cut_frames_claim_nothing),

@@ -68,14 +68,53 @@ def assert_foreign(result, mac):
 def test_only_the_address_of_another_machine_is_foreign(make_cluster, interface, net, privileged):
     c = make_hosts(make_cluster)
     mac = add_second_network(c) if interface == "eth1" else c.hosts["stranger"].mac
-    ip(f"link add vrrp link {interface} address 00:00:5e:00:0{1 + (':' in net)}:33 type macvlan mode private",
-       "link set vrrp up", ns=c.hosts["h2"].ns)
-    for name, number, device in ("stranger", 61, interface), ("h1", 62, interface), ("h3", 63, interface), ("h2", 64, "vrrp"):
-        add_address(c, name, f"{net}{number}", device)
+    for name, number in ("stranger", 61), ("h1", 62), ("h3", 63):
+        add_address(c, name, f"{net}{number}", interface)
     assert_foreign(check(c, interface, f"{net}61", privileged=privileged), mac)
-    for number in 60, 62, 63, 64:
+    for number in 60, 62, 63:
         assert check(c, interface, f"{net}{number}", privileged=privileged) == (
             USABLE, f"no other machine answers for {net}{number} on {interface}\n")
+
+
+def add_virtual_router(c, name, address, router):
+    """Adds the address as keepalived's use_vmac does. Returns the virtual MAC address."""
+    ns, mac = c.hosts[name].ns, f"00:00:5e:00:0{1 + (':' in address)}:{router}"
+    ip(f"link add vrrp link eth0 address {mac} type macvlan mode private", "link set vrrp up", ns=ns)
+    netns.run(ns, "sysctl", "-w", "net.ipv4.conf.eth0.arp_ignore=1", "net.ipv4.conf.vrrp.arp_ignore=1")
+    add_address(c, name, address, "vrrp")
+    return mac
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("family, net", [(4, "10.77.0."), (6, "fd77::"), (4, "fd77::")])
+def test_a_virtual_router_is_foreign_unless_it_is_a_node(make_cluster, family, net):
+    """The stranger forwards packets. Meanwhile a node answers the questions of another check."""
+    c = make_hosts(make_cluster)
+    mac = add_virtual_router(c, "stranger", f"{net}1", 11)
+    add_virtual_router(c, "h2", f"{net}64", 22)
+    netns.run(c.hosts["stranger"].ns, "sysctl", "-w", "net.ipv4.ip_forward=1", "net.ipv6.conf.all.forwarding=1")
+    with ThreadPoolExecutor() as pool:
+        gateway = pool.submit(check, c, "eth0", f"{net}1", NODES[family])
+        while not gateway.done():
+            assert check(c, "eth0", f"{net}64", NODES[family])[0] == USABLE
+        assert_foreign(gateway.result(), mac)
+    assert check(c, "eth0", f"{net}64", NODES[family], on="h2")[0] == USABLE
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("has_link_local", [True, False])
+def test_the_probe_makes_no_tentative_address_a_duplicate(make_cluster, has_link_local):
+    c = make_hosts(make_cluster)
+    h3 = c.hosts["h3"]
+    if not has_link_local:
+        ip("addr flush dev eth0 scope link", ns=c.hosts["h1"].ns)
+    netns.run(h3.ns, "sysctl", "-w", "net.ipv6.conf.eth0.accept_dad=1", "net.ipv6.conf.eth0.dad_transmits=600")
+    ip(f"addr del {h3.ip6}/64 dev eth0", f"addr add {h3.ip6}/64 dev eth0", "addr add fd77::63/64 dev eth0", ns=h3.ns)
+    check(c, "eth0", "fd77::63", NODES[6])
+    addresses = ip("addr show dev eth0", ns=h3.ns)
+    assert addresses.count("tentative") == 2 and "dadfailed" not in addresses, addresses
+    add_address(c, "stranger", "fd77::61")
+    assert_foreign(check(c, "eth0", "fd77::61", NODES[6]), c.hosts["stranger"].mac)
 
 
 @pytest.mark.ci
