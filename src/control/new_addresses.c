@@ -51,13 +51,23 @@ list_new_addresses(const struct settings *active, const struct settings *next)
 
 /* The job's process ends after this, which frees all that it has allocated. */
 static int
-compare_text(void *arg, int fd)
+write_new_addresses(const struct settings *next, int fd)
 {
-	static struct conf_report report;
 	const struct settings *active = ipc_client_settings();
-	const struct settings *next = conf_load_draft(active->file, fd, &report);
 
 	return json_dumpfd(next != NULL ? list_new_addresses(active, next) : json_object(), fd, 0);
+}
+
+static int
+compare_text(void *report, int fd)
+{
+	return write_new_addresses(conf_load_draft(ipc_client_settings()->file, fd, report), fd);
+}
+
+static int
+compare_file(void *report, int fd)
+{
+	return write_new_addresses(conf_load(ipc_client_settings()->file, NULL, report), fd);
 }
 
 /* The client sees the end of the job, because the socket closes. */
@@ -66,12 +76,26 @@ on_compared(void *arg, int status)
 {
 }
 
-char *
-new_addresses_answer(const struct ctl_request *r)
+static char *
+begin_comparison(const struct ctl_request *r, job_work *compare)
 {
+	static struct conf_report report;
+
 	if (r->file < 0)
 		return report_error("bad-request", "the request must include a socket");
 	(void)ipc_client_report(NULL); /* fetches the active settings */
-	job_begin(compare_text, on_compared, NULL, r->file, LIMIT_S);
+	job_begin(compare, on_compared, &report, r->file, LIMIT_S);
 	return report_text(json_object());
+}
+
+char *
+new_addresses_answer(const struct ctl_request *r)
+{
+	return begin_comparison(r, compare_text);
+}
+
+char *
+new_addresses_answer_reload(const struct ctl_request *r)
+{
+	return begin_comparison(r, compare_file);
 }

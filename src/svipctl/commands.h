@@ -100,6 +100,12 @@ command config_diff;
 command config_apply, config_rollback;
 
 /*
+ * Checks the addresses that a reload would add, as `config apply` does. Returns a refusal in the
+ * form of svipd's reply, or NULL if the reload may go ahead.
+ */
+json_t *reload_refuse_used_address(const struct given *);
+
+/*
  * Asks the Sentinel for its masters, their replicas and the other Sentinels, and prints a file for
  * svipd. Without --vip, the virtual addresses are left to be filled in: svipd refuses the file
  * until then.

@@ -263,3 +263,23 @@ def test_apply_and_rollback_refuse_only_a_new_address_that_is_used(make_cluster)
     eventually(lambda: list_addresses() == {VIP}, "the address is dropped")
     done = c.svipctl("h2", "config", "rollback", timeout=60)
     assert done.returncode == 1 and mac in done.stderr and list_addresses() == {VIP}, done
+
+
+@pytest.mark.ci
+def test_a_reload_refuses_a_new_address_that_is_used(make_cluster):
+    c = make_cluster(hosts=1, extra=["stranger"], probe=False)
+    add_address(c, "stranger", OTHER)
+    included = c.hosts["h1"].dir / "vips.conf"
+    head, vip_block = c.config(instances=[Instance(vips=(VIP, OTHER))]).split("\nvip ")
+    included.write_text(f"vip {vip_block}")
+    c.write_config("h1", f'{head}include = "vips.conf"\n')
+    done = c.svipctl("h1", "reload", timeout=60)
+    assert done.returncode == 1 and c.hosts["stranger"].mac in done.stderr and "restart" in done.stderr, done
+    reply = json.loads(c.svipctl("h1", "-j", "reload", timeout=60).stdout)
+    assert reply["error"] == "reload-refused" and OVERRIDE in reply["errors"][0]
+    assert len(c.instance("h1")["addresses"]) == 1
+
+    assert c.svipctl("h1", "reload", OVERRIDE, timeout=60).returncode == 0
+    eventually(lambda: len(c.instance("h1")["addresses"]) == 2, "the address is accepted")
+    done = c.svipctl("h1", "reload", timeout=60)
+    assert (done.returncode, done.stderr) == (0, ""), "an address that svipd has already is not checked"

@@ -4,6 +4,6 @@
   ansible.builtin.shell: |
     runuser -u svipd -- svipd -t || exit 1
     case $(systemctl is-active svipd) in inactive | failed | deactivating) exit 0 ;; esac
-    svipctl reload || systemctl restart svipd
+    {{ svipd_reload_command }} || systemctl restart svipd
   changed_when: true
   throttle: 1

@@ -59,7 +59,7 @@
 
 # A run that fails forgets its handlers, so it may have left files that svipd has not loaded.
 - name: Load the files that an earlier run has written
-  ansible.builtin.command: svipctl reload
+  ansible.builtin.command: "{{ svipd_reload_command }}"
   register: svipd_reload
   failed_when: false
   changed_when: svipd_reload.rc != 0

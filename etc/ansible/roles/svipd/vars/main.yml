@@ -35,3 +35,6 @@ svipd_new_addresses: >-
   {% endfor -%}
   {{ found }}
 svipd_checked_addresses: "{{ svipd_address_checks.results | default([]) | selectattr('rc', 'defined') | list }}"
+
+# A reload checks the new addresses, too.
+svipd_reload_command: svipctl reload{{ ' --allow-used-address' if svipd_allow_used_address | bool else '' }}
