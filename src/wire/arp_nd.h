@@ -80,8 +80,8 @@ struct arp_nd_claim {
 bool arp_nd_claim_read(const uint8_t *frame, size_t len, struct arp_nd_claim *);
 
 /*
- * Returns true if a frame is a reply to arp_nd_echo(). The claim then has its sender, and the MAC to
- * which the request was sent. A host with a virtual MAC may answer from another one.
+ * Returns true if a frame is a reply to arp_nd_echo(). The claim then has its sender, and the MAC
+ * to which the request was sent. A host with a virtual MAC may answer from another one.
  */
 bool arp_nd_echo_read(const uint8_t *frame, size_t len, struct arp_nd_claim *);
 
