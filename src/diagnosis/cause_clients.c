@@ -6,11 +6,8 @@
 #include "cause_in.h"
 #include "status/node_report.h"
 
-#define NARROW_BIND "follow \"Add only the VIP to bind\" in COMPATIBILITY.md"
-
 static const char bind_line[] =
-    "on that Redis, " NARROW_BIND
-    ". Or, only if a password or a firewall keeps strangers out, open Redis on every network of its host: «CONFIG SET bind '* -::*'», and the same in ‹redis›.conf (before Redis 6.2: set bind 0.0.0.0 there, and follow \"Restart Redis everywhere\" in OPERATE.md)";
+    "on that Redis' host: «svipctl tune». It adds only the VIP to bind, or says why it cannot. If a tool writes ‹redis›.conf, also put the lines that it prints into the template";
 
 static const char proxy_line[] =
     "if clients use a proxy on another port, set client-check = PORT in svipd.conf";
@@ -219,7 +216,7 @@ cause_standby(struct cause *c)
 	if (c->in->role_master && set_client_port(c->set, c->conf) == 0 &&
 	    cause_master_node(c->report, c->index) != c->core->conf.self)
 		cause_next(c,
-		    "first copy any writes that you need from it: once the Sentinels reach it, it becomes a replica, and its data is discarded. Then restart it with its host's address first in `bind`, and " NARROW_BIND);
+		    "first copy any writes that you need from it: once the Sentinels reach it, it becomes a replica, and its data is discarded. Then restart it with its host's address first in `bind`, and follow \"Add only the VIP to bind\" in COMPATIBILITY.md");
 	return cause_say(c,
 	    "if this node held %s, clients would be refused: %s doesn't listen there",
 	    address(c, v.here_address),

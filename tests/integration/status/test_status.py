@@ -99,7 +99,7 @@ def test_every_node_knows_what_is_wrong_with_the_masters_redis(make_cluster):
     c.kill_redis("h1")
     reads(c, ["h1", "h2"], f"{VIP} is DOWN: Redis on {H1} is not running; Sentinel fails over in", f"start Redis on {H1}")
     eventually(lambda: "clients" in {x["cause"] for x in c.status("h2")["causes"]}, "the probe fails", patience=25)
-    assert "CONFIG SET bind" not in c.svipctl("h2", "-j", "status").stdout
+    assert "svipctl tune" not in c.svipctl("h2", "-j", "status").stdout
 
 
 @pytest.mark.auto_failover_off
@@ -312,7 +312,7 @@ def test_client_check_can_be_pointed_at_a_proxy(make_cluster):
         with c.redis(name) as r:
             r.call("CONFIG", "SET", "bind", f"127.0.0.1 {c.address(name)}")
     c.svipctl("h1", "check")
-    reads(c, ["h1"], f"clients are refused at {VIP}", "CONFIG SET bind .*client-check = PORT", alone=False)
+    reads(c, ["h1"], f"clients are refused at {VIP}", "svipctl tune.*client-check = PORT", alone=False)
     for name in c.nodes:
         in_block = c.config(client_check=1).replace("\tinterface", "\tclient-check = 6400\n\tinterface")
         c.write_config(name, in_block if name == "h3" else c.config(client_check=6400))
