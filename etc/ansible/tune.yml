@@ -1,6 +1,7 @@
 ---
 # Applies the recommended settings with "svipctl tune", which restarts nothing and moves no master.
 # Run it after install.yml, which writes the svipd.conf that names the servers and their logins.
+# Set svipd_cache to true for a cache, or svipd_append_only to turn on Redis' append-only file.
 - name: Find the hosts that have a VIP
   hosts: redis
   become: true
@@ -33,6 +34,7 @@
       ansible.builtin.command: >-
         svipctl -j tune {{ '--dry-run' if ansible_check_mode else '--yes' }}
         {{ '--cache' if svipd_cache | default(false) | bool else '' }}
+        {{ '--append-only' if svipd_append_only | default(false) | bool else '' }}
       register: svipd_tune
       check_mode: false
       changed_when: svipd_tune.rc in [0, 3] and (svipd_tune.stdout | from_json).changes | length > 0
@@ -48,6 +50,16 @@
   hosts: redis
   gather_facts: false
   tasks:
+    - name: Show the lines that a template of redis.conf needs
+      ansible.builtin.debug:
+        msg: "{{ (svipd_tune.stdout | from_json).templates }}"
+      when: (svipd_tune.stdout | from_json).templates | length > 0
+
+    - name: Show what a power cut would lose, which svipd_append_only changes
+      ansible.builtin.debug:
+        msg: "{{ (svipd_tune.stdout | from_json).notes | map(attribute='detail') | unique }}"
+      when: (svipd_tune.stdout | from_json).notes | length > 0
+
     - name: Fail if svipctl tune has left something
       ansible.builtin.assert:
         that: (svipd_tune.stdout | from_json).left | length == 0

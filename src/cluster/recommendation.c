@@ -6,6 +6,7 @@
 #include "recommendation.h"
 
 #include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "failover/trigger.h"
@@ -29,8 +30,12 @@ recommendation_get(const struct settings *set, enum setup_key key)
 	int majority = set->n_sentinels / 2 + 1;
 	const struct recommendation table[SETUP_KEYS] = {
 		[SETUP_APPENDONLY] = { 1, 1, .boolean = true,
-		    .effect = "a master that restarts lacks its latest writes",
-		    .price = "every write also goes to the disk" },
+		    .effect = "a power cut of all hosts loses the writes since the last snapshot",
+		    .price =
+		        "every write also goes to the disk, where the file needs space for up to four times the data. "
+		        "Every restart of a Redis causes a full copy of the data, so quick restarts in turn can make the master refuse writes. "
+		        "A stop must wait for the first file, which a replica writes anew after each full copy: Redis ignores an earlier one, and a reboot then hangs. "
+		        "A start ignores dump.rdb, so you can no longer restore by copying that" },
 		[SETUP_MIN_REPLICAS] = { set->n_nodes >= 3, INT_MAX, .alias = "min-slaves-to-write",
 		    .effect = "a master that is cut off from its replicas keeps accepting writes",
 		    .price = "writes fail with NOREPLICAS while no replica is connected" },
@@ -107,6 +112,49 @@ recommendation_format(const struct recommendation *r, int value)
 	return !r->boolean ? text_of("%d", value) : value != 0 ? "yes" : "no";
 }
 
+/* ---- what a power cut would lose ---- */
+
+#define POWER_CUT "a power cut of all hosts would lose "
+
+/* Save points are pairs of seconds and changes, as in "3600 1 300 100". */
+static const char *
+describe_save_points(const char *save)
+{
+	long least_s = LONG_MAX, most_s = 0, seconds;
+
+	for (char *end; (seconds = strtol(save, &end, 10)) > 0; save = end) {
+		least_s = seconds < least_s ? seconds : least_s;
+		most_s = seconds > most_s ? seconds : most_s;
+		(void)strtol(end, &end, 10);
+	}
+	if (most_s == 0)
+		return "";
+	return text_of(", which Redis takes every %s%ld s if enough keys have changed",
+	    least_s < most_s ? text_of("%ld to ", least_s) : "", most_s);
+}
+
+const char *
+recommendation_describe_loss(const char *save)
+{
+	if (save != NULL && save[0] == '\0')
+		return POWER_CUT
+		    "up to all data, because Redis has neither save points nor an append-only file";
+	return text_of(
+	    POWER_CUT "the writes since the last snapshot%s", describe_save_points(save ?: ""));
+}
+
+const char *
+recommendation_describe_loss_with_aof(const char *appendfsync)
+{
+	if (strcmp(appendfsync, "always") == 0)
+		return POWER_CUT
+		    "no acknowledged write, provided that every server has appendfsync always";
+	if (strcmp(appendfsync, "no") == 0)
+		return POWER_CUT "the writes of about 30 s, because of appendfsync no";
+	return POWER_CUT
+	    "the writes of a second or two, provided that every server has the append-only file";
+}
+
 /* ---- systemd's unit for Redis ---- */
 
 /* Only a unit that waits for Redis' notification counts the load as a part of its start. */
@@ -138,7 +186,7 @@ recommendation_get_unit(enum recommendation_unit_key key)
 {
 	static const struct recommendation_unit table[RECOMMENDATION_UNIT_KEYS] = {
 		[RECOMMENDATION_START_TIMEOUT] = { "start-timeout", "TimeoutStartSec", "infinity",
-		    "TimeoutStartUSec", accepts_start_timeout,
+		    "TimeoutStartUSec", accepts_start_timeout, .alias = "TimeoutSec",
 		    .effect =
 		        "systemd kills a Redis that has not loaded its data within TimeoutStartSec, so a longer load never ends" },
 		[RECOMMENDATION_CORE_LIMIT] = { "core-limit", "LimitCORE", "1", "LimitCORESoft",

@@ -34,6 +34,19 @@ int recommendation_choose_value(const struct recommendation *, const int *value,
 /* Returns a value as the server spells it, from text_of(). */
 const char *recommendation_format(const struct recommendation *, int value);
 
+/*
+ * The append-only file is the operator's decision, so its absence is no fault. These return what a
+ * power cut of all hosts would lose, from text_of(). They take a setting's value. `save` may be
+ * NULL if it is unknown.
+ */
+const char *recommendation_describe_loss(const char *save);
+const char *recommendation_describe_loss_with_aof(const char *appendfsync);
+
+#define RECOMMENDATION_ADVISE_AOF "if that is too much, on each node: «svipctl tune --append-only»"
+/* The effect if only one server lacks the file. */
+#define RECOMMENDATION_MIXED_FILES                                                                 \
+	"after a power cut, a master without that file can overwrite the newer data of the servers that have it"
+
 enum recommendation_unit_key {
 	RECOMMENDATION_START_TIMEOUT,
 	RECOMMENDATION_CORE_LIMIT,
@@ -48,6 +61,7 @@ struct recommendation_unit {
 	const char *property;    /* under which systemctl shows it */
 	/* Takes that property, and the unit's Type. */
 	bool (*accepts)(const char *shown, const char *type);
+	const char *alias; /* another key that also sets it, or NULL */
 	const char *effect, *price;
 };
 

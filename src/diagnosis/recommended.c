@@ -74,9 +74,8 @@ advise_tune(enum setup_key key, bool everywhere)
 {
 	const char *hosts = everywhere ? "on each node" : "on each such node";
 
-	if (key == SETUP_APPENDONLY)
-		return text_of(
-		    "unless it is a cache, %s, the master's last: «svipctl tune»", hosts);
+	if (key == SETUP_MIN_REPLICAS)
+		return text_of("unless it is a cache, %s: «svipctl tune»", hosts);
 	return text_of("%s: «svipctl tune»", hosts);
 }
 
@@ -126,6 +125,31 @@ find_lack(const struct cause *c, enum setup_key key, int servers, int want, stru
 		strcat(l->remedy, "; then check again, for the other servers");
 }
 
+/* The append-only file is the operator's decision, who has made it if only one server lacks it. */
+static void
+note_persistence(const struct cause *c, const struct lack *l, recommended_note *note, void *ctx)
+{
+	const int *value = c->report->snapshot->setup[c->index].value[SETUP_APPENDONLY];
+	bool saves_nothing = c->slot->redis.save == DURABILITY_NOTHING;
+	int with_file = 0;
+
+	for (int i = 0; i < c->set->n_nodes; i++)
+		with_file += value[i] == 1;
+	if (with_file == 0)
+		note(ctx, name_of(SETUP_APPENDONLY),
+		    text_of("%s: %s", c->conf->name,
+		        recommendation_describe_loss(saves_nothing ? "" : NULL)),
+		    RECOMMENDATION_ADVISE_AOF, NULL);
+	else
+		note(ctx, name_of(SETUP_APPENDONLY),
+		    text_of("%s: appendonly is %s: " RECOMMENDATION_MIXED_FILES, c->conf->name,
+		        l->where),
+		    with_file == c->set->n_nodes - 1
+		        ? "on that node: «svipctl tune»"
+		        : "give the file to all servers or to none. For all, on each such node: «svipctl tune --append-only»",
+		    NULL);
+}
+
 /* Returns true if a server lacks the wanted value, and then calls note() unless that is NULL. */
 static bool
 compare(const struct cause *c, enum setup_key key, recommended_note *note, void *ctx)
@@ -142,6 +166,10 @@ compare(const struct cause *c, enum setup_key key, recommended_note *note, void 
 	find_lack(c, key, servers, want, &l);
 	if (l.n == 0 || note == NULL)
 		return l.n > 0;
+	if (key == SETUP_APPENDONLY) {
+		note_persistence(c, &l, note, ctx);
+		return true;
+	}
 	remedy = l.remedy;
 	if (l.needs_tune)
 		remedy = advise_tune(key, l.n == servers);
@@ -167,9 +195,11 @@ compare_servers(const struct report *r, enum setup_key key, recommended_note *no
 	int n = 0;
 
 	CORE_EACH(i, r->core) {
-		c = (struct cause){
-			.report = r, .set = r->set, .index = i, .conf = r->slot[i].conf
-		};
+		c = (struct cause){ .report = r,
+			.set = r->set,
+			.index = i,
+			.slot = &r->slot[i],
+			.conf = r->slot[i].conf };
 		n += compare(&c, key, n < INSTANCES_MAX ? note : NULL, ctx);
 	}
 	if (n > INSTANCES_MAX)

@@ -19,10 +19,10 @@ struct given {
 	/* for `config generate` and `setup`; NULL: not given */
 	const char *sentinel, *user, *password_file, *ca_file, *cert_file, *key_file;
 	const char *server_name, *redis_user, *redis_password_file;
-	int allow_used_address;  /* for the commands that introduce a VIP */
-	const char *fence, *dir; /* for `setup`; NULL: not given */
-	const char *file;        /* for `tune`; NULL: not given */
-	int dry_run, yes, cache; /* for `tune` */
+	int allow_used_address;               /* for the commands that introduce a VIP */
+	const char *fence, *dir;              /* for `setup`; NULL: not given */
+	const char *file;                     /* for `tune`; NULL: not given */
+	int dry_run, yes, cache, append_only; /* for `tune` */
 	int n_vips;
 	const char **vip;
 	int n_absent; /* for `config apply`: nodes that may be missing */

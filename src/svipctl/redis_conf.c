@@ -33,6 +33,7 @@ struct check {
 	void *ctx;
 	int reports[REDIS_CONF_VERDICTS];
 	const char *name, *alias; /* for redis_conf_find(); each may be NULL */
+	struct redis_conf_visitor visitor;
 };
 
 /* The reading of one main file. */
@@ -68,9 +69,8 @@ resolve_path(const char *directory, const char *path)
 	return text_of("%s/%s", strcmp(directory, "/") == 0 ? "" : directory, path);
 }
 
-/* Returns a pattern for glob(3) that matches only this name, from text_of(). */
-static const char *
-escape_wildcards(const char *name)
+const char *
+redis_conf_escape_wildcards(const char *name)
 {
 	char pattern[2 * PATH_MAX], *to = pattern;
 
@@ -151,7 +151,10 @@ note_setting(struct scan *s, const char *line)
 		len--;
 	snprintf(s->setting.value, sizeof(s->setting.value), "%.*s", (int)len, rest);
 	s->setting.is_found = true;
-	s->setting.is_overridden = s->depth > 0 && s->main_has_setting;
+	if (s->depth > 0 && s->main_has_setting) {
+		s->setting.is_overridden = true;
+		strcpy(s->setting.override, s->setting.value);
+	}
 	s->main_has_setting |= s->depth == 0;
 }
 
@@ -164,6 +167,8 @@ scan_line(struct scan *s, const char *path, int number, const char *line)
 	bool user, module;
 
 	note_setting(s, line);
+	if (s->check->visitor.on_line != NULL)
+		s->check->visitor.on_line(s->check->visitor.ctx, line);
 	redis_file_read_word(&line, directive);
 	redis_file_read_word(&line, argument);
 	if (argument[0] == '\0')
@@ -214,6 +219,8 @@ scan_file(struct scan *s, const char *path)
 static void
 scan_included_file(struct scan *s, const char *path)
 {
+	if (s->check->visitor.on_include != NULL)
+		s->check->visitor.on_include(s->check->visitor.ctx, path);
 	if (is_rewritten(s->check, path))
 		text_fit(s->shared, sizeof(s->shared), markup_escape(path));
 	else
@@ -231,8 +238,8 @@ static void
 scan_matches(struct scan *s, const char *pattern)
 {
 	glob_t found = { 0 };
-	int rc =
-	    glob(resolve_path(escape_wildcards(s->directory), pattern), 0, is_glob_fault, &found);
+	int rc = glob(resolve_path(redis_conf_escape_wildcards(s->directory), pattern), 0,
+	    is_glob_fault, &found);
 
 	if (rc == GLOB_NOMATCH && pattern[0] != '/' && s->guessed)
 		note_unread(s, pattern, "the directory in which Redis has started is unknown");
@@ -403,8 +410,8 @@ check_neighbours(struct check *c, const struct redis_conf_server *servers, int i
 		    strncmp(servers[k].path, path, (size_t)length) == 0)
 			return;
 	}
-	rc = glob(
-	    text_of("%s/*.conf", escape_wildcards(text_of("%.*s", length, path))), 0, NULL, &found);
+	rc = glob(text_of("%s/*.conf", redis_conf_escape_wildcards(text_of("%.*s", length, path))),
+	    0, NULL, &found);
 	for (size_t k = 0; rc == 0 && k < found.gl_pathc && k < REDIS_FILES_MAX; k++) {
 		if (!is_rewritten(c, found.gl_pathv[k]) && scan_main_file(&s, c, found.gl_pathv[k]))
 			report_shared(c, &s, found.gl_pathv[k]);
@@ -439,4 +446,14 @@ redis_conf_find(
 	(void)scan_main_file(&s, &c, path);
 	*setting = s.setting;
 	return s.unread[0] != '\0' ? text_of("%s", s.unread) : NULL;
+}
+
+void
+redis_conf_visit(const char *path, const struct redis_conf_visitor *visitor)
+{
+	static struct check c;
+	static struct scan s;
+
+	c = (struct check){ .visitor = *visitor };
+	(void)scan_main_file(&s, &c, path);
 }

@@ -51,9 +51,13 @@ void redis_conf_check(const struct redis_conf_server *, int n, redis_conf_report
 /* The last line for one setting in a main file and its includes. That is the one which counts. */
 struct redis_conf_setting {
 	bool is_found;
-	/* It is in an included file, after a line of the main file, which alone a rewrite keeps. */
-	bool is_overridden;
 	char value[PATH_MAX]; /* the rest of the line, with its quotes */
+	/*
+	 * A rewrite keeps only the main file's first line for a setting. If an included file has
+	 * one after that, the last such line counts from then on. This is its value.
+	 */
+	bool is_overridden;
+	char override[PATH_MAX];
 };
 
 /*
@@ -62,5 +66,18 @@ struct redis_conf_setting {
  */
 const char *redis_conf_find(
     const char *path, const char *name, const char *alias, struct redis_conf_setting *);
+
+/* Each function may be NULL, and may be called twice for the same line or file. */
+struct redis_conf_visitor {
+	void (*on_line)(void *ctx, const char *line);
+	void (*on_include)(void *ctx, const char *path);
+	void *ctx;
+};
+
+/* Reads a main file and its includes, as far as they can be read. */
+void redis_conf_visit(const char *path, const struct redis_conf_visitor *);
+
+/* Returns a pattern for glob(3) that matches only this name, from text_of(). */
+const char *redis_conf_escape_wildcards(const char *name);
 
 #endif

@@ -7,6 +7,7 @@
 
 #include <err.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -50,6 +51,16 @@ choose_file(const struct given *g)
 	return file;
 }
 
+static bool
+has_master(const struct settings *set, const char *name)
+{
+	for (int i = 0; i < set->n_instances; i++) {
+		if (strcmp(set->instance[i].name, name) == 0)
+			return true;
+	}
+	return false;
+}
+
 /* Returns NULL after a message. */
 static struct settings *
 load_settings(const struct given *g)
@@ -68,36 +79,75 @@ load_settings(const struct given *g)
 		report_failure(g,
 		    text_of("%s: `nodes` has no address of this host: run this command on a node",
 		        file));
-		settings_free(set);
-		return NULL;
+	} else if (g->n > 0 && !has_master(set, g->arg[0])) {
+		report_failure(
+		    g, text_of("%s has no vip \"%s\": name one of its masters, or none for all",
+		           file, g->arg[0]));
+	} else {
+		return set;
 	}
-	return set;
+	settings_free(set);
+	return NULL;
 }
 
 /* ---- one pass ---- */
 
-/* Sentinel may monitor one Redis under two names. */
-static bool
-repeats_redis(const struct settings *set, int instance)
+/* Sentinel may monitor one Redis under two names. Returns the first instance with this Redis. */
+static int
+find_first_instance(const struct settings *set, int instance)
 {
-	for (int i = 0; i < instance; i++) {
-		if (svip_host_same(&set->instance[i].redis, &set->instance[instance].redis))
+	int first = 0;
+
+	while (!svip_host_same(&set->instance[first].redis, &set->instance[instance].redis))
+		first++;
+	return first;
+}
+
+static bool
+covers_redis(const struct tune *t, int first)
+{
+	for (int i = first; i < t->set->n_instances; i++) {
+		if (tune_covers(t, &t->set->instance[i]) && find_first_instance(t->set, i) == first)
 			return true;
 	}
 	return false;
 }
 
+/* The servers share files and disks, so this looks at all of them before any is changed. */
 static void
-tune_server(struct tune *t, const struct set_instance *in, json_t *units)
+survey_servers(struct tune *t)
+{
+	struct tune silent = *t;
+	struct tune_server s;
+
+	silent.left = json_array();
+	for (int i = 0; i < t->set->n_instances; i++) {
+		if (find_first_instance(t->set, i) != i)
+			continue;
+		if (tune_server_open(&silent, &s, i)) {
+			strcpy(s.own->file, s.file);
+			s.own->unit = s.unit;
+			tune_aof_reserve(&s);
+		}
+		conn_close(&s.conn);
+	}
+	json_decref(silent.left);
+	tune_readers_find(t);
+}
+
+static void
+tune_server(struct tune *t, int instance)
 {
 	struct tune_server s;
 
-	if (tune_server_open(t, &s, in)) {
-		bool restarts_late = tune_unit(t, &s, units);
+	if (tune_server_open(t, &s, instance)) {
+		bool restarts_late = tune_unit(t, &s);
 
 		tune_upgrades(t, &s);
 		tune_bind(t, &s);
 		tune_redis(t, &s, !restarts_late);
+		if (!t->given->cache)
+			tune_aof(t, &s);
 	}
 	conn_close(&s.conn);
 }
@@ -105,15 +155,18 @@ tune_server(struct tune *t, const struct set_instance *in, json_t *units)
 static struct tune
 run_pass(const struct given *g, const struct settings *set, const json_t *approved)
 {
-	struct tune t = { g, set, approved, .changes = json_array(), .left = json_array() };
-	json_t *units = units_read();
+	struct tune t = { g, set, approved, .changes = json_array(), .left = json_array(),
+		.templates = json_array(), .notes = json_array(), .units = units_read(),
+		.neighbour = calloc((size_t)set->n_instances + 1, sizeof(*t.neighbour)) };
 
+	if (t.neighbour == NULL)
+		err(FAILED, NULL);
+	survey_servers(&t);
 	for (int i = 0; i < set->n_instances; i++) {
-		if (!repeats_redis(set, i))
-			tune_server(&t, &set->instance[i], units);
+		if (find_first_instance(set, i) == i && covers_redis(&t, i))
+			tune_server(&t, i);
 	}
 	tune_sentinels(&t);
-	json_decref(units);
 	return t;
 }
 
@@ -122,6 +175,10 @@ free_pass(struct tune *t)
 {
 	json_decref(t->changes);
 	json_decref(t->left);
+	json_decref(t->templates);
+	json_decref(t->notes);
+	json_decref(t->units);
+	free(t->neighbour);
 }
 
 /* ---- the operator ---- */
@@ -165,13 +222,15 @@ finish(const struct tune *t)
 {
 	bool applied = t->approved != NULL;
 	bool tuned = json_array_size(t->left) == 0 && (applied || json_array_size(t->changes) == 0);
-	json_t *answer = json_pack("{s:i, s:b, s:b, s:b, s:O, s:O}", "schema", 1, "ok", true,
-	    "tuned", tuned, "applied", applied, "changes", t->changes, "left", t->left);
+	json_t *answer = json_pack("{s:i, s:b, s:b, s:b, s:O, s:O, s:O, s:O}", "schema", 1, "ok",
+	    true, "tuned", tuned, "applied", applied, "changes", t->changes, "left", t->left,
+	    "templates", t->templates, "notes", t->notes);
 
 	if (t->given->json) {
 		client_print(answer);
 	} else {
 		tune_print_left(t);
+		tune_print_notes(t);
 		printf("%s: %s\n", text_addr(&t->set->node[t->set->self]), summarise(t));
 	}
 	json_decref(answer);
@@ -187,6 +246,9 @@ tune_host(const struct given *g)
 
 	if (g->json && !g->yes && !g->dry_run)
 		errx(USAGE, "tune cannot ask with -j: add --yes or --dry-run");
+	if (g->cache && g->append_only)
+		errx(USAGE,
+		    "--cache leaves persistence alone, so it does not go with --append-only");
 	set = load_settings(g);
 	if (set == NULL)
 		return FAILED;

@@ -146,14 +146,15 @@ allow_nonlocal_bind(struct tune *t, int family)
 	struct tune_change change = { "the kernel", name, "0", "1",
 		"Redis cannot listen at the VIP before this host has it",
 		"any program may bind an address that this host does not have" };
-	const char *why = NULL;
+	const char *why;
 
 	snprintf(name, sizeof(name), "net.ipv%d.ip_nonlocal_bind", family);
 	snprintf(path, sizeof(path), "/proc/sys/net/ipv%d/ip_nonlocal_bind", family);
 	snprintf(file, sizeof(file), "/etc/sysctl.d/90-redis-vip-ipv%d.conf", family);
 	snprintf(line, sizeof(line), "%s = 1", name);
 	if (tune_file_read_number(path, "") != 1) {
-		if (tune_begin(t, &change))
+		why = tune_file_check_writing(path);
+		if (tune_begin(t, &change) && why == NULL)
 			why = write_sysctl(path);
 		if (!tune_end(t, why, "bind needs it, so set it from outside; " TUNE_AGAIN))
 			return false;
@@ -169,6 +170,9 @@ allow_nonlocal_bind(struct tune *t, int family)
 struct bind {
 	char from[TEXT_MAX], to[TEXT_MAX];
 	bool is_deaf; /* it names a VIP, but Redis has started without the sysctl */
+	bool has_vip; /* afterwards, it names one */
+	const struct svip_addr
+	    *taken; /* a VIP that it gets, but at which something listens; or NULL */
 };
 
 /*
@@ -199,10 +203,14 @@ add_vip(struct tune *t, struct tune_server *s, struct bind *b, const struct set_
 	}
 	if (!allow_nonlocal_bind(t, vip->family))
 		return;
-	if (reach == REACH_NAMED)
+	b->has_vip = true;
+	if (reach == REACH_NAMED) {
 		b->is_deaf |= listen_probe_at(vip, in->redis.port) == 0;
-	else
-		snprintf(b->to, sizeof(b->to), "%s", text_of("%s -%s", b->to, text_addr(vip)));
+		return;
+	}
+	if (listen_probe_at(vip, in->redis.port) == 1)
+		b->taken = vip;
+	snprintf(b->to, sizeof(b->to), "%s", text_of("%s -%s", b->to, text_addr(vip)));
 }
 
 /* Clients of a proxy must not be able to go around it. */
@@ -218,7 +226,8 @@ serves_clients(const struct tune *t, const struct tune_server *s, const struct s
 static void
 add_vips(struct tune *t, struct tune_server *s, struct bind *b, const char *bind)
 {
-	b->is_deaf = false;
+	b->is_deaf = b->has_vip = false;
+	b->taken = NULL;
 	snprintf(b->from, sizeof(b->from), "%s", bind);
 	snprintf(b->to, sizeof(b->to), "%s", bind);
 	for (int i = 0; i < t->set->n_instances; i++) {
@@ -243,33 +252,60 @@ change_running_bind(struct tune *t, struct tune_server *s)
 	add_vips(t, s, &b, value ?: "");
 	if (strcmp(b.from, b.to) == 0 && !b.is_deaf)
 		return true;
+	if (b.taken != NULL) {
+		tune_leave(t, s->name, "bind",
+		    text_of("another program listens at port %u of %s", s->instance->redis.port,
+		        text_addr(b.taken)),
+		    "find it with «ss -ltnp», and stop it; " TUNE_AGAIN);
+		return false;
+	}
+	if (!tune_server_may_set(t, s, "bind"))
+		return false;
 	if (tune_begin(t, &(struct tune_change){ s->name, "bind", b.from, b.to, EFFECT, NULL }))
 		why = tune_server_set(s, "bind", b.to);
 	return tune_end(t, why, BY_HAND);
+}
+
+static bool
+save_bind(struct tune *t, struct tune_server *s, const struct bind *b)
+{
+	const char *why = NULL;
+
+	if (!tune_save_is_possible(t, s, "bind"))
+		return false;
+	if (tune_begin(t, &(struct tune_change){ s->file, "bind", b->from, b->to,
+	                      "after a restart of Redis, " EFFECT, NULL }))
+		why = tune_save_setting(s, "bind", b->to);
+	return tune_end(t, why, "correct that; " TUNE_AGAIN);
+}
+
+/* Another line in the main file would not last, so the overriding one itself needs the VIPs. */
+static bool
+check_override(struct tune *t, struct tune_server *s, const struct tune_saved *saved)
+{
+	static struct bind b;
+
+	add_vips(t, s, &b, saved->line.override);
+	if (strcmp(b.from, b.to) == 0)
+		return true;
+	tune_save_leave_overridden(t, s, "bind", saved, b.to);
+	return false;
 }
 
 /* The file's own line is extended, because it may be an edit that Redis has not loaded yet. */
 static void
 change_saved_bind(struct tune *t, struct tune_server *s)
 {
-	static struct redis_conf_setting saved;
+	static struct tune_saved saved;
 	static struct bind b;
-	const char *why;
 
-	if (redis_conf_find(s->file, "bind", NULL, &saved) != NULL)
+	if (tune_save_find(s, "bind", NULL, &saved) != NULL)
 		return;
-	add_vips(t, s, &b, saved.value);
-	if (strcmp(b.from, b.to) == 0)
+	if (saved.line.is_overridden && !check_override(t, s, &saved))
 		return;
-	why = tune_server_check_saving(s, "bind", &saved);
-	if (why != NULL) {
-		tune_leave(t, s->name, "bind", why, BY_HAND);
-		return;
-	}
-	if (tune_begin(t, &(struct tune_change){ s->file, "bind", b.from, b.to,
-	                      "after a restart of Redis, " EFFECT, NULL }))
-		why = tune_server_save(s, "bind", b.to);
-	(void)tune_end(t, why, "correct that; " TUNE_AGAIN);
+	add_vips(t, s, &b, saved.line.value);
+	if (b.has_vip && (strcmp(b.from, b.to) == 0 || save_bind(t, s, &b)))
+		tune_need_line(t, s, "bind", b.to);
 }
 
 void

@@ -53,6 +53,31 @@ tune_file_read_number(const char *path, const char *label)
 	return isdigit((unsigned char)*rest) ? strtoll(rest, NULL, 10) : -1;
 }
 
+bool
+tune_file_is_same(const char *a, const char *b)
+{
+	struct stat one, other;
+
+	return stat(a, &one) == 0 && stat(b, &other) == 0 && one.st_dev == other.st_dev &&
+	       one.st_ino == other.st_ino;
+}
+
+const char *
+tune_file_check_writing(const char *path)
+{
+	char existing[PATH_MAX];
+
+	snprintf(existing, sizeof(existing), "%s", path);
+	while (access(existing, W_OK) == -1) {
+		char *slash = strrchr(existing, '/');
+
+		if (errno != ENOENT || slash == NULL || slash == existing)
+			return text_of("%s cannot be written: %s", path, strerror(errno));
+		*slash = '\0';
+	}
+	return NULL;
+}
+
 /* A failure shows when the file is opened. */
 static void
 make_directories(const char *path)
@@ -104,11 +129,12 @@ tune_file_append(const char *path, const char *lines, bool create)
 bool
 tune_file_ensure_line(struct tune *t, const struct tune_change *change, const char *line)
 {
-	const char *why = NULL;
+	const char *why;
 
 	if (tune_file_has_line(change->where, line))
 		return true;
-	if (tune_begin(t, change))
+	why = tune_file_check_writing(change->where);
+	if (tune_begin(t, change) && why == NULL)
 		why = tune_file_append(change->where, line, true);
 	return tune_end(t, why, "let root write that file; " TUNE_AGAIN);
 }

@@ -6,9 +6,14 @@
  *   tune_sentinel the timeouts of the local Sentinels
  *   tune_system   systemd's unit for a Redis, apt and needrestart
  *   tune_bind     the VIP in a narrow `bind`, and its sysctl
- *   tune_redis    the settings of a Redis
- *   tune_aof      whether the append-only file can be turned on, and the wait for it
- *   tune_server   a local Redis: its connection, its process and its redis.conf
+ *   tune_redis    the recommended settings of a Redis
+ *   tune_aof      whether to turn on the append-only file, and doing that
+ *   tune_replicas the other Redis servers of a master
+ *   tune_start    whether the next start would load an append-only file
+ *   tune_room     whether the disk and the memory suffice for that file
+ *   tune_readers  which other Redis reads a redis.conf
+ *   tune_save     the settings with which a Redis would start, and adding one
+ *   tune_server   a local Redis: its connection, its process and its running settings
  *   tune_file     adds lines to files
  *   tune_report   what was planned, done and left
  *
@@ -22,6 +27,7 @@
 #define SVIPCTL_TUNE_IN_H
 
 #include <jansson.h>
+#include <string.h>
 #include <sys/types.h>
 
 #include "cluster/recommendation.h"
@@ -29,18 +35,33 @@
 #include "conn.h"
 #include "redis_conf.h"
 
-#define TUNE_AGAIN "then run «svipctl tune» again"
+#define TUNE_AGAIN "then run this command again"
+
+/* What each local Redis must know of the others. All zero: that server is out of reach. */
+struct tune_neighbour {
+	char file[SET_PATH_MAX];   /* its redis.conf */
+	const json_t *unit;        /* as in struct tune_server */
+	char reader[SET_PATH_MAX]; /* the file or unit of another Redis that reads that, or empty */
+	dev_t disk;
+	ino_t directory;
+	char aof[SET_PATH_MAX]; /* as in struct tune_aof_files; empty unless it has or gets one */
+	long long growth;       /* the bytes that its files may yet take on that disk */
+};
 
 /* One pass over this host. */
 struct tune {
 	const struct given *given;
 	const struct settings *set;
 	const json_t *approved; /* the changes of the first pass; NULL during that pass */
-	json_t *changes, *left; /* arrays, as `svipctl -j tune` prints them */
-	json_t *current;        /* the change between tune_begin() and tune_end() */
+	json_t *changes, *left, *templates, *notes; /* arrays, as `svipctl -j tune` prints them */
+	json_t *current;                  /* the change between tune_begin() and tune_end() */
+	json_t *units;                    /* see units.h */
+	struct tune_neighbour *neighbour; /* indexed like set->instance */
 };
 
 /* ---- tune_report.c ---- */
+
+struct tune_server;
 
 struct tune_change {
 	const char *where, *setting, *from, *to;
@@ -57,9 +78,15 @@ bool tune_end(struct tune *, const char *why, const char *next);
 /* Records something that `tune` cannot do. `setting` may be NULL. `next` may have marks. */
 void tune_leave(
     struct tune *, const char *where, const char *setting, const char *why, const char *next);
+/* Records a line that a template of this server's file needs. */
+void tune_need_line(struct tune *, const struct tune_server *, const char *name, const char *value);
+/* Records something that the operator should know, but that is no work. `next` may be NULL. */
+void tune_note(struct tune *, const char *where, const char *text, const char *next);
 
 void tune_print_plan(const struct tune *);
 void tune_print_left(const struct tune *);
+/* Prints the lines for templates, and the notes. */
+void tune_print_notes(const struct tune *);
 
 /* ---- tune_file.c ---- */
 
@@ -69,6 +96,9 @@ const char *tune_file_find_line(const char *path, const char *begin);
 bool tune_file_has_line(const char *path, const char *line);
 /* Reads the number that follows `label` at the start of a line. Returns -1 if there is none. */
 long long tune_file_read_number(const char *path, const char *label);
+bool tune_file_is_same(const char *a, const char *b);
+/* Tests whether the file could be written, or be made with its directories. */
+const char *tune_file_check_writing(const char *path);
 /* Appends lines to a file and syncs it. With `create`, it makes the file and its directories. */
 const char *tune_file_append(const char *path, const char *lines, bool create);
 /* A whole change: adds a line to the file `change->where`, unless it is there. */
@@ -78,6 +108,7 @@ bool tune_file_ensure_line(struct tune *, const struct tune_change *, const char
 
 struct tune_server {
 	const struct set_instance *instance; /* the first that names this Redis */
+	struct tune_neighbour *own;          /* its entry in tune.neighbour */
 	struct conn conn;
 	char name[SVIP_TEXT_MAX + 8]; /* "Redis 10.0.0.11:6379" */
 	const char *product;          /* "redis" or "valkey" */
@@ -95,37 +126,110 @@ const char *tune_check_reply(const struct conn *, const redisReply *);
 /* Return a field of a reply to INFO, or "" and -1. The reply may be NULL. */
 const char *tune_info_text(const redisReply *, const char *name);
 long long tune_info_number(const redisReply *, const char *name);
+/* Tests whether the login may send SET after this word, CONFIG or SENTINEL. Changes nothing. */
+const char *tune_check_permission(struct conn *, const char *word);
 
-/* Connects to an instance's Redis, and finds its process and file. Returns false if it is left. */
-bool tune_server_open(struct tune *, struct tune_server *, const struct set_instance *);
+/* Connects to an instance's Redis, and finds its process, file and unit. False: it is left. */
+bool tune_server_open(struct tune *, struct tune_server *, int instance);
+/* Connects again after a failure. Fails if another process answers. */
+const char *tune_server_reconnect(const struct tune *, struct tune_server *);
 /* Returns the start of a command that the operator can send to it, from text_of(). */
 const char *tune_server_cli(const struct tune *, const struct tune_server *);
 /* Reads a running setting, as a text from text_of(). *value is NULL if this version lacks it. */
 const char *tune_server_get(struct tune_server *, const char *name, const char **value);
+/* Returns a running setting that is a number, or -1. */
+long long tune_server_get_number(struct tune_server *, const char *name);
 const char *tune_server_set(struct tune_server *, const char *name, const char *value);
-/* Returns why a line at the end of redis.conf would not last, or NULL. */
-const char *tune_server_check_saving(
-    const struct tune_server *, const char *name, const struct redis_conf_setting *saved);
+/* Returns true if the login may change settings. Otherwise it records that this one is left. */
+bool tune_server_may_set(struct tune *, struct tune_server *, const char *name);
+/* Opens a file with the permissions of Redis' user, and closes it. Returns 0 or an errno. */
+int tune_server_try_open(const struct tune_server *, const char *path, int flags);
+/* Appends lines to its redis.conf, with those permissions. */
+const char *tune_server_append(const struct tune_server *, const char *lines);
+
+/* ---- tune_save.c: these need a server with a file ---- */
+
+/* What a start would read for one setting. */
+struct tune_saved {
+	struct redis_conf_setting line;
+	bool is_argument; /* it is on the command line, and so counts as a line that overrides */
+};
+
+const char *tune_save_find(
+    struct tune_server *, const char *name, const char *alias, struct tune_saved *);
+/* Returns the value of such a line as config_value_number() does. */
+int tune_save_parse_number(const char *value);
+/* Records that a setting is left, as its override must become `wanted`, or go if that is NULL. */
+void tune_save_leave_overridden(struct tune *, const struct tune_server *, const char *name,
+    const struct tune_saved *, const char *wanted);
+/* Returns true if redis.conf may get a line. Otherwise it records that this setting is left. */
+bool tune_save_is_possible(struct tune *, const struct tune_server *, const char *name);
 /* Saves one setting in redis.conf, and leaves the rest of that file as it is. */
-const char *tune_server_save(const struct tune_server *, const char *name, const char *value);
+const char *tune_save_setting(const struct tune_server *, const char *name, const char *value);
 
-/* ---- tune_aof.c ---- */
+/* ---- tune_readers.c ---- */
 
-/* Returns true if the first append-only file may be written now. Otherwise it records why not. */
-bool tune_aof_check(struct tune *, struct tune_server *);
-/* Waits until the append-only file is complete. */
-const char *tune_aof_wait(struct tune_server *);
-/* Returns true if Redis has completed an append-only file since it started. */
-bool tune_aof_has_base(struct tune_server *);
+/* Fills in `reader` for all neighbours. */
+void tune_readers_find(struct tune *);
+
+/* ---- tune_start.c and tune_room.c: these need a server with a file ---- */
+
+/* Where a running Redis keeps its append-only file, or would. */
+struct tune_aof_files {
+	char directory[PATH_MAX]; /* Redis' own */
+	char name[SET_PATH_MAX];  /* below that; from Redis 7.0 on, the start of several names */
+	char index[2 * PATH_MAX]; /* the path of the file that a start reads first */
+};
+
+const char *tune_start_locate_files(struct tune_server *, struct tune_aof_files *);
+/* Returns true if those files exist. Redis puts the first one there only once it is complete. */
+bool tune_start_has_files(const struct tune_aof_files *);
+
+/* The checks return why the append-only file is unsafe, and then set *next to the advice. */
+
+/* Would the next start look for the file where the running Redis writes it? */
+const char *tune_start_check_location(struct tune_server *, const char **next);
+/* Could it load all of that file, and would it keep the file from growing without end? */
+const char *tune_start_check_loading(struct tune_server *, const char **next);
+
+/* Enters the server's disk, and what it needs there with or without that file, in s->own. */
+void tune_room_reserve(struct tune_server *, bool with_aof);
+/* Is there room on the disk, beside what the neighbours have reserved? */
+const char *tune_room_check_disk(const struct tune *, struct tune_server *, const char **next);
+const char *tune_room_check_memory(struct tune_server *, const char **next);
+
+/* ---- tune_replicas.c ---- */
+
+/* Returns why min-replicas-to-write could make the master refuse writes, or NULL. */
+const char *tune_replicas_check_count(const struct tune *, struct tune_server *);
+
+/* The Redis servers of the same master on the other nodes. */
+struct tune_others {
+	int with_aof, without_aof;
+	int unknown; /* they are down, not connected to the master, or do not say */
+};
+
+struct tune_others tune_replicas_count_files(const struct tune *, struct tune_server *);
 
 /* ---- the settings ---- */
 
+/* Enters a server's append-only file and disk in s->own. */
+void tune_aof_reserve(struct tune_server *);
+/* Turns the file on if the operator wants it, and notes what a power cut would lose. */
+void tune_aof(struct tune *, struct tune_server *);
 /* `restarts_early` is the opposite of tune_unit()'s result. */
 void tune_redis(struct tune *, struct tune_server *, bool restarts_early);
 void tune_bind(struct tune *, struct tune_server *);
-/* Finds the server's unit, and tunes it. Returns false if its RestartSec stays too short. */
-bool tune_unit(struct tune *, struct tune_server *, json_t *units);
+/* Tunes the server's unit. Returns false if its RestartSec stays too short. */
+bool tune_unit(struct tune *, struct tune_server *);
 void tune_upgrades(struct tune *, const struct tune_server *);
 void tune_sentinels(struct tune *);
+
+/* Returns true if the command is for this instance's master. */
+static inline bool
+tune_covers(const struct tune *t, const struct set_instance *in)
+{
+	return t->given->n == 0 || strcmp(t->given->arg[0], in->name) == 0;
+}
 
 #endif

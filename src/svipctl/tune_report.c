@@ -43,6 +43,27 @@ tune_leave(
 	add_once(t->left, advice_json_put(row, "remedy", next));
 }
 
+void
+tune_need_line(struct tune *t, const struct tune_server *s, const char *name, const char *value)
+{
+	const char *file = s->file[0] != '\0' ? s->file : text_of("the file of %s", s->name);
+	json_t *last = json_array_get(t->templates, json_array_size(t->templates) - 1);
+
+	if (!field_is(last, "where", markup_escape(file))) {
+		last = json_pack("{s:s, s:[]}", "where", markup_escape(file), "lines");
+		json_array_append_new(t->templates, last);
+	}
+	add_once(json_object_get(last, "lines"), json_sprintf("%s %s", name, markup_escape(value)));
+}
+
+void
+tune_note(struct tune *t, const char *where, const char *text, const char *next)
+{
+	json_t *row = json_pack("{s:s, s:s}", "where", markup_escape(where), "detail", text);
+
+	json_array_append_new(t->notes, advice_json_put(row, "remedy", next));
+}
+
 bool
 tune_begin(struct tune *t, const struct tune_change *c)
 {
@@ -60,9 +81,9 @@ tune_end(struct tune *t, const char *why, const char *next)
 	const char *setting = field_text(change, "setting", "?");
 
 	t->current = NULL;
-	if (t->approved != NULL && !contains(t->approved, change)) {
+	if (why == NULL && t->approved != NULL && !contains(t->approved, change)) {
 		why = "this change was not in the plan";
-		next = "run «svipctl tune» again";
+		next = "run this command again";
 	}
 	if (why != NULL) {
 		tune_leave(t, where, setting, why, next);
@@ -114,5 +135,53 @@ tune_print_left(const struct tune *t)
 		    text_of("%s: %s%s%s", field_text(row, "where", "?"), setting ?: "",
 		        setting != NULL ? ": " : "", field_text(row, "detail", "?")));
 		out_wrap(out_stdout(), OUT_DIM, "   -> ", advice_json_get(row, "remedy"));
+	}
+}
+
+static void
+print_template(const json_t *row)
+{
+	const json_t *line;
+	size_t i;
+
+	out_wrap(out_stdout(), OUT_PLAIN, "note  ",
+	    text_of(
+	        "If a tool writes %s, its next run undoes the tuning. So once all hosts are tuned, put these lines into its template:",
+	        field_text(row, "where", "?")));
+	json_array_foreach(json_object_get(row, "lines"), i, line)
+		printf("        %s\n", json_string_value(line));
+}
+
+static bool
+all_notes_agree(const struct tune *t)
+{
+	const char *first = field_text(json_array_get(t->notes, 0), "detail", "");
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(t->notes, i, row) {
+		if (!field_is(row, "detail", first))
+			return false;
+	}
+	return true;
+}
+
+void
+tune_print_notes(const struct tune *t)
+{
+	bool agree = all_notes_agree(t);
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(t->templates, i, row)
+		print_template(row);
+	json_array_foreach(t->notes, i, row) {
+		out_wrap(out_stdout(), OUT_PLAIN, "note  ",
+		    text_of("%s: %s", agree ? "persistence" : field_text(row, "where", "?"),
+		        field_text(row, "detail", "?")));
+		if (field_text(row, "remedy", "")[0] != '\0')
+			out_wrap(out_stdout(), OUT_DIM, "   -> ", advice_json_get(row, "remedy"));
+		if (agree)
+			break;
 	}
 }

@@ -105,7 +105,7 @@ tune_timeout(
 {
 	struct recommendation rule = recommendation_get(t->set, key);
 	int value[SVIP_SENTINELS_MAX], n = t->set->n_sentinels;
-	const char *wanted, *why = NULL;
+	const char *wanted, *why;
 	bool fails_over;
 
 	if (rule.by_hand || recommendation_accepts(&rule, own))
@@ -118,9 +118,12 @@ tune_timeout(
 		    "wait until it has ended; " TUNE_AGAIN);
 		return;
 	}
+	why = tune_check_permission(&all->conn[m->sentinel], "SENTINEL");
 	wanted = recommendation_format(&rule, recommendation_choose_value(&rule, value, n));
-	if (tune_begin(t, &(struct tune_change){ m->name, setup_name(key),
-	                      recommendation_format(&rule, own), wanted, rule.effect, rule.price }))
+	if (tune_begin(
+	        t, &(struct tune_change){ m->name, setup_name(key),
+	               recommendation_format(&rule, own), wanted, rule.effect, rule.price }) &&
+	    why == NULL)
 		why = set_value(&all->conn[m->sentinel], m->master, key, wanted);
 	(void)tune_end(t, why,
 	    "let Sentinel write its file, and give the login in svipd.conf '+sentinel|set'; " TUNE_AGAIN);
@@ -154,8 +157,10 @@ tune_sentinels(struct tune *t)
 	for (int k = 0; k < t->set->n_sentinels; k++) {
 		if (!is_on_this_host(&t->set->sentinel[k]))
 			continue;
-		for (int i = 0; i < t->set->n_instances; i++)
-			tune_monitor(t, &all, k, t->set->instance[i].name);
+		for (int i = 0; i < t->set->n_instances; i++) {
+			if (tune_covers(t, &t->set->instance[i]))
+				tune_monitor(t, &all, k, t->set->instance[i].name);
+		}
 	}
 	for (int k = 0; k < t->set->n_sentinels; k++) {
 		if (all.is_open[k])

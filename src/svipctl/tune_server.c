@@ -6,17 +6,16 @@
 #include "tune_in.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/fsuid.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
+#include "field.h"
 #include "units.h"
 #include "util/text.h"
-
-#define HEADING "# Added by svipctl tune. The last line for a setting counts."
 
 /* ---- connections and replies ---- */
 
@@ -70,6 +69,18 @@ tune_info_number(const redisReply *info, const char *name)
 	return text[0] != '\0' ? strtoll(text, NULL, 10) : -1;
 }
 
+/* The server tests the permission before it rejects these arguments. */
+const char *
+tune_check_permission(struct conn *c, const char *word)
+{
+	redisReply *reply = conn_command(c, "%s SET svipctl-tune dry run", word);
+	bool may = reply != NULL && strncmp(reply->str ?: "", "NOPERM", strlen("NOPERM")) != 0;
+	const char *why = may ? NULL : tune_check_reply(c, reply);
+
+	freeReplyObject(reply);
+	return why;
+}
+
 /* ---- settings ---- */
 
 const char *
@@ -93,6 +104,15 @@ tune_server_get(struct tune_server *s, const char *name, const char **value)
 	return why;
 }
 
+long long
+tune_server_get_number(struct tune_server *s, const char *name)
+{
+	const char *value;
+
+	(void)tune_server_get(s, name, &value);
+	return value != NULL ? strtoll(value, NULL, 10) : -1;
+}
+
 const char *
 tune_server_set(struct tune_server *s, const char *name, const char *value)
 {
@@ -103,54 +123,68 @@ tune_server_set(struct tune_server *s, const char *name, const char *value)
 	return why;
 }
 
-const char *
-tune_server_check_saving(
-    const struct tune_server *s, const char *name, const struct redis_conf_setting *saved)
+bool
+tune_server_may_set(struct tune *t, struct tune_server *s, const char *name)
 {
-	if (s->unit != NULL && units_has_argument(s->unit, text_of("--%s", name)))
-		return "the command line in its unit sets this, and overrides the file";
-	if (saved->is_overridden)
-		return text_of("a file that %s includes overrides this", s->file);
-	if (access(s->file, W_OK) == -1)
-		return text_of("%s cannot be written: %s", s->file, strerror(errno));
-	return NULL;
+	const char *why = tune_check_permission(&s->conn, "CONFIG");
+
+	if (why != NULL)
+		tune_leave(t, s->name, name, why,
+		    "give the login in svipd.conf '+config|set'; " TUNE_AGAIN);
+	return why == NULL;
 }
 
-/*
- * Redis may rewrite the file at any moment, to record a new role. Replacing the file could undo
- * that. An appended line can only be lost, and then to a rewrite that saves the running value.
- *
- * Redis names the file, and its user owns the directory. So write with that user's permissions.
- */
-const char *
-tune_server_save(const struct tune_server *s, const char *name, const char *value)
+/* ---- files, with the permissions of its user ---- */
+
+/* Redis names the files, and its user owns their directories. So root must not open them. */
+static bool
+assume_user(const struct tune_server *s)
 {
-	bool has_heading = tune_file_has_line(s->file, HEADING);
 	long long user = tune_file_read_number(text_of("/proc/%d/status", (int)s->pid), "Uid:");
 	long long group = tune_file_read_number(text_of("/proc/%d/status", (int)s->pid), "Gid:");
-	const char *why;
 
 	if (user == -1 || group == -1)
-		return "its process has ended";
+		return false;
 	(void)setfsgid((gid_t)group);
 	(void)setfsuid((uid_t)user);
-	why = tune_file_append(
-	    s->file, text_of("%s%s %s", has_heading ? "" : HEADING "\n", name, value), false);
+	return true;
+}
+
+static void
+resume_own_user(void)
+{
 	(void)setfsuid(geteuid());
 	(void)setfsgid(getegid());
+}
+
+int
+tune_server_try_open(const struct tune_server *s, const char *path, int flags)
+{
+	int fd, error;
+
+	if (!assume_user(s))
+		return ESRCH;
+	fd = open(path, flags | O_CLOEXEC, 0600);
+	error = fd == -1 ? errno : 0;
+	resume_own_user();
+	if (fd != -1)
+		close(fd);
+	return error;
+}
+
+const char *
+tune_server_append(const struct tune_server *s, const char *lines)
+{
+	const char *why;
+
+	if (!assume_user(s))
+		return "its process has ended";
+	why = tune_file_append(s->file, lines, false);
+	resume_own_user();
 	return why;
 }
 
-/* ---- the process and its file ---- */
-
-static bool
-is_same_file(const char *a, const char *b)
-{
-	struct stat one, other;
-
-	return stat(a, &one) == 0 && stat(b, &other) == 0 && one.st_dev == other.st_dev &&
-	       one.st_ino == other.st_ino;
-}
+/* ---- the process, its file and its unit ---- */
 
 /*
  * In a container, Redis has another number for its process, and other files at the same paths.
@@ -159,12 +193,12 @@ is_same_file(const char *a, const char *b)
 static bool
 shares_this_system(long long pid, const char *directory, const char *file)
 {
-	if (!is_same_file(text_of("/proc/%lld/ns/net", pid), "/proc/self/ns/net"))
+	if (!tune_file_is_same(text_of("/proc/%lld/ns/net", pid), "/proc/self/ns/net"))
 		return false;
-	if (file[0] != '\0' && !is_same_file(text_of("/proc/%lld/root%s", pid, file), file))
+	if (file[0] != '\0' && !tune_file_is_same(text_of("/proc/%lld/root%s", pid, file), file))
 		return false;
 	if (directory != NULL)
-		return is_same_file(text_of("/proc/%lld/cwd", pid), directory);
+		return tune_file_is_same(text_of("/proc/%lld/cwd", pid), directory);
 	return strstr(tune_file_find_line(text_of("/proc/%lld/comm", pid), "") ?: "", "-server") !=
 	       NULL;
 }
@@ -195,6 +229,22 @@ find_process(struct tune *t, struct tune_server *s, const redisReply *info, cons
 	        tune_server_cli(t, s)));
 }
 
+/* The process tells more than the file, with which two units may run a Redis. */
+static const json_t *
+find_unit(const struct tune_server *s, json_t *units)
+{
+	const json_t *unit, *by_file = NULL;
+	const char *name;
+
+	json_object_foreach(units, name, unit) {
+		if (field_is(unit, "MainPID", text_of("%d", (int)s->pid)))
+			return unit;
+		if (by_file == NULL && s->file[0] != '\0' && units_runs_server(unit, s->file))
+			by_file = unit;
+	}
+	return by_file;
+}
+
 static const char *
 check_version(const redisReply *info)
 {
@@ -221,21 +271,39 @@ identify(struct tune *t, struct tune_server *s)
 		markup_set_server(valkey ? MARKUP_VALKEY : MARKUP_REDIS, MARKUP_LOCAL);
 		s->before_7 = config_reply_accepts_duplicates(info);
 		find_process(t, s, info, directory);
+		s->unit = s->pid != 0 ? find_unit(s, t->units) : NULL;
 	}
 	freeReplyObject(info);
 	return why;
 }
 
 bool
-tune_server_open(struct tune *t, struct tune_server *s, const struct set_instance *in)
+tune_server_open(struct tune *t, struct tune_server *s, int instance)
 {
+	const struct set_instance *in = &t->set->instance[instance];
 	const char *why;
 
-	*s = (struct tune_server){ .instance = in };
+	*s = (struct tune_server){ .instance = in, .own = &t->neighbour[instance] };
 	snprintf(s->name, sizeof(s->name), "Redis %s", svip_host_shown(&in->redis));
 	why = tune_connect(&s->conn, set_redis_auth(t->set, in), &in->redis) ?: identify(t, s);
 	if (why != NULL)
 		tune_leave(t, s->name, NULL, why,
 		    "make sure that it runs, and that the login in svipd.conf has +info '+config|get' '+config|set'; " TUNE_AGAIN);
 	return why == NULL;
+}
+
+const char *
+tune_server_reconnect(const struct tune *t, struct tune_server *s)
+{
+	redisReply *info;
+	const char *why;
+
+	conn_close(&s->conn);
+	why = tune_connect(&s->conn, set_redis_auth(t->set, s->instance), &s->instance->redis);
+	info = conn_command(&s->conn, "INFO server");
+	why = why ?: tune_check_reply(&s->conn, info);
+	if (why == NULL && tune_info_number(info, "process_id") != s->pid)
+		why = "it has restarted";
+	freeReplyObject(info);
+	return why;
 }

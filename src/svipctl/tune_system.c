@@ -13,51 +13,83 @@
 #include <unistd.h>
 
 #include "field.h"
+#include "redis_file.h"
 #include "units.h"
 #include "util/text.h"
 
 /* ---- the unit ---- */
 
-static const json_t *
-find_unit(const struct tune_server *s, json_t *units)
-{
-	const json_t *unit;
-	const char *name;
+/* The names begin with "zz", because the last drop-in in the alphabet prevails. */
+#define SETTINGS_DROP_IN "zz-svipd-tune.conf"
+#define ORDER_DROP_IN "zz-stop-order.conf"
 
-	json_object_foreach(units, name, unit) {
-		if (s->pid != 0 && (field_is(unit, "MainPID", text_of("%d", (int)s->pid)) ||
-		                       units_runs_server(unit, s->file)))
-			return unit;
+/* One line for a unit. */
+struct drop_in {
+	const char *unit;
+	char path[PATH_MAX];
+	const char *section, *key, *value;
+};
+
+static struct drop_in
+make_drop_in(
+    const json_t *unit, const char *file, const char *section, const char *key, const char *value)
+{
+	struct drop_in d = { field_text(unit, "Id", "?"), "", section, key, value };
+
+	snprintf(d.path, sizeof(d.path), "/etc/systemd/system/%s.d/%s", d.unit, file);
+	return d;
+}
+
+static const char *
+write_drop_in(const struct drop_in *d)
+{
+	const char *line = text_of("%s=%s", d->key, d->value), *why = NULL;
+
+	if (!tune_file_has_line(d->path, d->section))
+		why = tune_file_append(d->path, d->section, true);
+	if (why == NULL && !tune_file_has_line(d->path, line))
+		why = tune_file_append(d->path, line, true);
+	return why ?: units_reload() ? NULL : "systemd has not reloaded its units";
+}
+
+static const char *
+advise_on_unit(const char *name)
+{
+	return text_of(
+	    "correct that, with the help of «systemctl cat %s»; " TUNE_AGAIN, text_shell(name));
+}
+
+static bool
+sets_key(const char *path, const char *key)
+{
+	return key != NULL && tune_file_find_line(path, text_of("%s=", key)) != NULL;
+}
+
+static const char *
+find_later_drop_in(const json_t *unit, const struct recommendation_unit *rule)
+{
+	char path[PATH_MAX];
+
+	for (const char *rest = field_text(unit, "DropInPaths", ""); *rest != '\0';) {
+		(void)redis_file_read_word(&rest, path);
+		if (strcmp(strrchr(path, '/') ?: "", "/" SETTINGS_DROP_IN) > 0 &&
+		    (sets_key(path, rule->key) || sets_key(path, rule->alias)))
+			return text_of("%s sets it, and overrides " SETTINGS_DROP_IN, path);
 	}
 	return NULL;
 }
 
 static const char *
-write_drop_in(const char *name, const struct recommendation_unit *rule)
+check_setting_took_effect(const char *name, enum recommendation_unit_key key)
 {
-	const char *line = text_of("%s=%s", rule->key, rule->value), *why = NULL;
-	char path[PATH_MAX];
-
-	/* The name begins with "zz", because the last drop-in in the alphabet prevails. */
-	snprintf(path, sizeof(path), "/etc/systemd/system/%s.d/zz-svipd-tune.conf", name);
-	if (!tune_file_has_line(path, "[Service]"))
-		why = tune_file_append(path, "[Service]", true);
-	if (why == NULL && !tune_file_has_line(path, line))
-		why = tune_file_append(path, line, true);
-	return why;
-}
-
-static const char *
-activate_drop_in(const char *name, enum recommendation_unit_key key)
-{
-	json_t *units = units_reload() ? units_read() : NULL;
+	json_t *units = units_read();
 	const json_t *unit = json_object_get(units, name);
 	const char *why = NULL;
 
 	if (unit == NULL)
-		why = "systemd has not reloaded its units";
+		why = "systemd does not answer";
 	else if (units_lacks_recommendation(unit, key))
-		why = "another setting overrides zz-svipd-tune.conf";
+		why = "another setting overrides " SETTINGS_DROP_IN;
 	json_decref(units);
 	return why;
 }
@@ -66,17 +98,44 @@ static bool
 change_unit(struct tune *t, const json_t *unit, enum recommendation_unit_key key)
 {
 	const struct recommendation_unit *rule = recommendation_get_unit(key);
-	const char *name = field_text(unit, "Id", "?"), *why = NULL;
+	struct drop_in d =
+	    make_drop_in(unit, SETTINGS_DROP_IN, "[Service]", rule->key, rule->value);
+	const char *why;
 
 	if (!units_lacks_recommendation(unit, key))
 		return true;
+	why = find_later_drop_in(unit, rule) ?: tune_file_check_writing(d.path);
 	if (tune_begin(
-	        t, &(struct tune_change){ name, rule->key, field_text(unit, rule->property, "?"),
-	               rule->value, rule->effect, rule->price }))
-		why = write_drop_in(name, rule) ?: activate_drop_in(name, key);
-	return tune_end(t, why,
-	    text_of("correct that, with the help of «systemctl cat %s»; " TUNE_AGAIN,
-	        text_shell(name)));
+	        t, &(struct tune_change){ d.unit, d.key, field_text(unit, rule->property, "?"),
+	               d.value, rule->effect, rule->price }) &&
+	    why == NULL)
+		why = write_drop_in(&d) ?: check_setting_took_effect(d.unit, key);
+	return tune_end(t, why, advise_on_unit(d.unit));
+}
+
+/* systemd stops units in the reverse of their order, and UNITS_STOP waits for svipd's handover. */
+static void
+order_unit(struct tune *t, const json_t *unit)
+{
+	struct drop_in d = make_drop_in(unit, ORDER_DROP_IN, "[Unit]", "Before", UNITS_STOP);
+	const char *why;
+
+	if (units_are_ordered(t->units, d.unit, UNITS_SVIPD))
+		return;
+	/* A drop-in cannot remove that order, and this one would contradict it. */
+	if (units_are_ordered(t->units, UNITS_SVIPD, d.unit)) {
+		tune_leave(t, d.unit, d.key, UNITS_REVERSED,
+		    text_of(UNITS_REMOVE_ORDER "; " TUNE_AGAIN, text_shell(d.unit)));
+		return;
+	}
+	if (units_are_ordered(t->units, d.unit, UNITS_STOP))
+		return;
+	why = tune_file_check_writing(d.path);
+	if (tune_begin(t, &(struct tune_change){ d.unit, d.key, "not set", d.value, UNITS_UNORDERED,
+	                      NULL }) &&
+	    why == NULL)
+		why = write_drop_in(&d);
+	(void)tune_end(t, why, advise_on_unit(d.unit));
 }
 
 /* The unit's limit takes effect only at the next start, which may be the one after a crash. */
@@ -87,37 +146,44 @@ limit_running_core(struct tune *t, const struct tune_server *s)
 	long long limit =
 	    tune_file_read_number(text_of("/proc/%d/limits", (int)s->pid), "Max core file size");
 	bool is_piped = tune_file_find_line("/proc/sys/kernel/core_pattern", "|") != NULL;
-	const char *why = NULL;
+	const struct rlimit one_byte = { 1, 1 };
+	struct rlimit old;
+	bool is_approved;
 
 	if (limit == 1 || (limit == 0 && !is_piped))
 		return;
-	if (tune_begin(t, &(struct tune_change){ s->name, "core limit",
-	                      limit == -1 ? "infinity" : text_of("%lld", limit), rule->value,
-	                      rule->effect, rule->price }) &&
-	    prlimit(s->pid, RLIMIT_CORE, &(struct rlimit){ 1, 1 }, NULL) == -1)
-		why = strerror(errno);
-	(void)tune_end(t, why, "follow \"Restart Redis everywhere\" in OPERATE.md");
+	is_approved = tune_begin(t, &(struct tune_change){ s->name, "core limit",
+	                                limit == -1 ? "infinity" : text_of("%lld", limit),
+	                                rule->value, rule->effect, rule->price });
+	/* Reading the limit needs the same privilege, and so tests it. */
+	(void)tune_end(t,
+	    prlimit(s->pid, RLIMIT_CORE, is_approved ? &one_byte : NULL, &old) == -1
+	        ? strerror(errno)
+	        : NULL,
+	    "follow \"Restart Redis everywhere\" in OPERATE.md");
 }
 
 bool
-tune_unit(struct tune *t, struct tune_server *s, json_t *units)
+tune_unit(struct tune *t, struct tune_server *s)
 {
 	bool restarts_late = true;
 
 	if (!units_have_systemd())
 		return true;
-	s->unit = find_unit(s, units);
 	if (s->unit == NULL) {
 		tune_leave(t, s->name, "unit",
-		    units == NULL ? "systemd does not answer" : "no unit is known to run it",
-		    "by hand, give the unit that starts it TimeoutStartSec=infinity, LimitCORE=1 and RestartSec=1 under [Service]; afterwards: «systemctl daemon-reload». That does not end this message");
-		return units != NULL;
+		    t->units == NULL ? "systemd does not answer" : "no unit is known to run it",
+		    "by hand, give the unit that starts it TimeoutStartSec=infinity, LimitCORE=1 and RestartSec=1 under [Service], and Before=" UNITS_STOP
+		    " under [Unit]; afterwards: «systemctl daemon-reload». That does not end this message");
+		return t->units != NULL;
 	}
 	for (int key = 0; key < RECOMMENDATION_UNIT_KEYS; key++) {
 		if (!change_unit(t, s->unit, (enum recommendation_unit_key)key) &&
 		    key == RECOMMENDATION_RESTART_DELAY)
 			restarts_late = false;
 	}
+	if (t->set->handover_on_stop && t->set->n_nodes > 1)
+		order_unit(t, s->unit);
 	limit_running_core(t, s);
 	return restarts_late;
 }

@@ -12,18 +12,19 @@
 #include <unistd.h>
 
 #include "field.h"
+#include "redis_file.h"
 #include "util/text.h"
 
 #define SHOW                                                                                       \
 	"exec </dev/null 2>/dev/null; exec timeout -s KILL 5 systemctl show "                      \
 	"-p Id,LoadState,ActiveState,UnitFileState,Job,MainPID,Type,ExecStart,TimeoutStartUSec "   \
-	"-p LimitCORESoft,RestartUSec "                                                            \
+	"-p LimitCORESoft,RestartUSec,DropInPaths,Environment,EnvironmentFiles "                   \
 	"-p Before,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy "                              \
-	"--state=active,activating,reloading '*.service' '*.target' " UNITS_STOP
+	"--state=active,activating,reloading '*.service' '*.target' " UNITS_STOP " " UNITS_SVIPD
 
 #define RELOAD "exec </dev/null >/dev/null 2>&1; exec timeout -s KILL 60 systemctl daemon-reload"
 
-/* Reads lines of NAME=VALUE, with an empty line between two units. */
+/* Reads lines of NAME=VALUE, with an empty line between two units. Repeated values are joined. */
 static json_t *
 parse_units(FILE *f)
 {
@@ -33,6 +34,7 @@ parse_units(FILE *f)
 
 	while (getline(&line, &size, f) != -1) {
 		char *value = strchr(line, '=');
+		const char *earlier;
 
 		if (line[0] == '\n') {
 			json_decref(unit);
@@ -42,7 +44,9 @@ parse_units(FILE *f)
 			continue;
 		*value++ = '\0';
 		value[strcspn(value, "\n")] = '\0';
-		json_object_set_new(unit, line, json_string(value));
+		earlier = field_text(unit, line, NULL);
+		json_object_set_new(unit, line,
+		    earlier != NULL ? json_sprintf("%s %s", earlier, value) : json_string(value));
 		if (strcmp(line, "Id") == 0)
 			json_object_set(units, value, unit);
 	}
@@ -123,16 +127,84 @@ units_are_ordered(const json_t *units, const char *first, const char *second)
 	return found;
 }
 
+const char *
+units_list_server_arguments(const json_t *unit)
+{
+	static const char suffix[] = "-server ";
+	/* For example: { path=... ; argv[]=/usr/bin/redis-server /etc/redis/redis.conf ; ... } */
+	const char *argv = strstr(field_text(unit, "ExecStart", ""), "argv[]=") ?: "";
+	const char *match = strstr(argv, suffix);
+
+	if (match == NULL || match + strlen(suffix) - 1 != strchr(argv, ' '))
+		return "";
+	return match + strlen(suffix);
+}
+
 bool
 units_runs_server(const json_t *unit, const char *file)
 {
-	static const char suffix[] = "-server";
-	/* For example: { path=... ; argv[]=/usr/bin/redis-server /etc/redis/redis.conf ; ... } */
-	const char *argv = strstr(field_text(unit, "ExecStart", ""), "argv[]=");
-	/* Redis takes its file only as the first argument. */
-	const char *match = argv != NULL ? strstr(argv, text_of("%s %s ", suffix, file)) : NULL;
+	const char *arguments = units_list_server_arguments(unit);
 
-	return match != NULL && match + strlen(suffix) == strchr(argv, ' ');
+	/* Redis takes its file only as the first argument. */
+	return strncmp(arguments, file, strlen(file)) == 0 && arguments[strlen(file)] == ' ';
+}
+
+/* Copies the value of the last such option in the text, if it has one. */
+static bool
+copy_option(const char *text, const char *option, char value[PATH_MAX])
+{
+	const char *last = NULL, *next;
+
+	for (const char *at = text; (at = strstr(at, option)) != NULL; at++)
+		last = at + strlen(option);
+	if (last == NULL)
+		return false;
+	snprintf(value, PATH_MAX, "%.*s", (int)strcspn(last, ";$\"'\n"), last);
+	next = strstr(value, " --");
+	if (next != NULL)
+		value[next - value] = '\0';
+	return true;
+}
+
+static bool
+copy_option_from_file(const char *path, const char *option, char value[PATH_MAX])
+{
+	const char *why;
+	FILE *file = redis_file_open(path, &why);
+	char *line = NULL;
+	size_t size = 0;
+	bool found = false;
+
+	if (file == NULL)
+		return false;
+	while (getline(&line, &size, file) != -1) {
+		if (strchr("#;", line[strspn(line, " \t")]) == NULL)
+			found |= copy_option(line, option, value);
+	}
+	free(line);
+	fclose(file);
+	return found;
+}
+
+bool
+units_find_option(const json_t *unit, const char *name, char value[PATH_MAX])
+{
+	const char *command = field_text(unit, "ExecStart", "");
+	/* For example: /etc/default/redis (ignore_errors=yes) */
+	const char *files = field_text(unit, "EnvironmentFiles", "");
+	char option[NAME_MAX], path[PATH_MAX];
+	bool found;
+
+	snprintf(option, sizeof(option), "--%s ", name);
+	found = copy_option(command, option, value);
+	if (strchr(command, '$') == NULL)
+		return found;
+	found |= copy_option(field_text(unit, "Environment", ""), option, value);
+	while (*files != '\0') {
+		(void)redis_file_read_word(&files, path);
+		found |= path[0] == '/' && copy_option_from_file(path, option, value);
+	}
+	return found;
 }
 
 bool

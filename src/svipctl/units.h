@@ -4,6 +4,7 @@
 #define SVIPCTL_UNITS_H
 
 #include <jansson.h>
+#include <limits.h>
 #include <stdbool.h>
 
 #include "cluster/recommendation.h"
@@ -11,12 +12,19 @@
 #define UNITS_SVIPD "svipd.service"
 #define UNITS_STOP "svipd-stop.service"
 
+/* The danger of a Redis that is not ordered before either of them. */
+#define UNITS_UNORDERED "at a shutdown, Redis may stop before the handover, which can lose writes"
+/* The same if it is ordered after svipd. The advice takes the names of such units. */
+#define UNITS_REVERSED "Redis starts after svipd, so at a shutdown it stops before the handover"
+#define UNITS_REMOVE_ORDER                                                                         \
+	"remove the line that orders it so, such as After=svipd.service or After=multi-user.target; to find it: «systemctl cat svipd %s»; afterwards: «systemctl daemon-reload»"
+
 /* Returns true if systemd has booted this system. */
 bool units_have_systemd(void);
 
 /*
- * Returns the services and targets that run or are starting, and UNITS_STOP, by name. The caller
- * frees them. Returns NULL without systemd, or without its complete answer within 5 s.
+ * Returns the services and targets that run or are starting, and svipd's two units, by name. The
+ * caller frees them. Returns NULL without systemd, or without its complete answer within 5 s.
  */
 json_t *units_read(void);
 
@@ -34,6 +42,15 @@ bool units_are_ordered(const json_t *units, const char *first, const char *secon
  * a script or a container runtime starts is unknown.
  */
 bool units_runs_server(const json_t *unit, const char *file);
+
+/* Returns the arguments of the unit's own program if that is such a server, and otherwise "". */
+const char *units_list_server_arguments(const json_t *unit);
+
+/*
+ * Finds an option such as `--appendonly no` in the unit's command. If that uses variables, it also
+ * looks into all of the unit's variables. The value is empty if it is quoted, or another variable.
+ */
+bool units_find_option(const json_t *unit, const char *name, char value[PATH_MAX]);
 
 /* Returns true if the unit has a distribution's name for Sentinel, or its command runs one. */
 bool units_runs_sentinel(const json_t *unit);

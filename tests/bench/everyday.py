@@ -108,7 +108,9 @@ def choose_event(name: str, kind: str) -> Event:
     if kind != "recommended" or name not in SIGNALS:
         return EVENTS[name]
     command = f"systemctl kill --kill-who=main -s {SIGNALS[name]} redis-server"
-    return EVENTS[name]._replace(hosts=Tuned, play=type_on_master(command))
+    # `tune` leaves Redis with its snapshots, unless the event itself asks for the append-only file.
+    redis = "appendonly no\n" + EVENTS[name].redis
+    return EVENTS[name]._replace(hosts=Tuned, play=type_on_master(command), redis=redis)
 
 
 def record_outcome(c: Hosts, writer: Writer, t0: float) -> dict[str, Any]:

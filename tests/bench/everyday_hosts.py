@@ -86,7 +86,7 @@ class Booted(Hosts):
 
 
 class Tuned(Booted):
-    """`svipctl tune` has run on each host, so the units have the recommended settings, too."""
+    """Plain `svipctl tune` has run on each host, so the units have the recommended settings, too."""
 
     def start(self) -> None:
         super().start()

@@ -19,7 +19,7 @@ def notes(host, prefix=""):
 
 def cure(host, rows):
     for command in (command for row in rows for command in row["remedy_commands"]):
-        if command == "svipctl tune":
+        if command.startswith("svipctl tune"):
             command += " --yes || [ $? = 3 ]"  # what it leaves shows in the next check
         password = SENTINEL_PASSWORD if " SENTINEL " in command else REDIS_PASSWORD
         host.sh(f"echo {password} | {command}" if "--askpass" in command else command)

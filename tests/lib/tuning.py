@@ -3,11 +3,15 @@
 sees no systemd, so that the command cannot change this machine."""
 
 import json
+import os
+import pty
+import select
 import shlex
 import subprocess
 from pathlib import Path
 
 from cluster import Cluster, program
+from netns import eventually
 
 
 def own_etc(c: Cluster, name: str) -> Path:
@@ -56,3 +60,55 @@ def list_changed(result: dict) -> set[str]:
 
 def list_left(result: dict) -> dict[str | None, str]:
     return {row["setting"]: row["detail"] for row in result["left"]}
+
+
+def answer_prompt(c: Cluster, name: str, answer, *args: str) -> tuple[int, str]:
+    """Calls answer() at the prompt, and types the result. Returns the status and the output."""
+    keyboard, terminal = pty.openpty()
+    shown = b""
+
+    def read():
+        nonlocal shown
+        while select.select([keyboard], [], [], 0)[0]:
+            shown += os.read(keyboard, 4096)
+        return shown.decode()
+    with subprocess.Popen(isolate(c, name, "exec " + format_tune(c, name, *args)), stdin=terminal,
+                          stdout=terminal, stderr=terminal) as process:
+        try:
+            eventually(lambda: read().endswith("[y/N] "), read, patience=60)
+            os.write(keyboard, answer().encode() + b"\n")
+            eventually(lambda: read() and process.poll() is not None, read, patience=60)
+            return process.returncode, read()
+        finally:
+            process.kill()
+            os.close(keyboard)
+            os.close(terminal)
+
+
+def start_servers(make_cluster, **options):
+    c = make_cluster(start=False, probe=False, **options)
+    c.start(svipd=False)
+    return c
+
+
+def conf(c, name, port=6379) -> Path:
+    return c.hosts[name].dir / f"redis-{port}.d/redis.conf"
+
+
+def append(path, text):
+    path.write_text(path.read_text() + text)
+
+
+def call(c, name, *words, port=6379):
+    with c.redis(name, port) as redis:
+        return redis.call(*words)
+
+
+def get(c, name, *settings, port=6379):
+    return {key: call(c, name, "CONFIG", "GET", key, port=port)[1] for key in settings}
+
+
+def restart(c, name):
+    c.kill_redis(name)
+    c.start_redis(name)
+    eventually(lambda: "loading:0" in call(c, name, "INFO", "persistence"), "Redis has loaded")

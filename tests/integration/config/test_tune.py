@@ -1,58 +1,29 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""`svipctl tune` on real servers. test_tune_units.py has the hosts with systemd."""
+"""`svipctl tune` on real servers. test_tune_aof.py has the append-only file, and test_tune_units.py
+the hosts with systemd."""
 
 import json
-import os
-import pty
-import select
+import re
 import shutil
-import signal
+import socket
 import subprocess
 from pathlib import Path
 
 import certificates
 import netns
 import pytest
-from cluster import REDIS_LINES, SENTINEL_PORT, Instance, server_version
+from cluster import REDIS_LINES, SENTINEL_PORT, Instance, server, server_version
 from netns import eventually
 from resp import Resp, pairs
-from tuning import format_tune, isolate, list_changed, list_left, own_etc, run_tune, tune
+from tuning import (answer_prompt, append, call, conf, format_tune, get, isolate, list_changed, list_left,
+                    own_etc, restart, run_tune, start_servers, tune)
 
 pytestmark = [pytest.mark.ci, pytest.mark.root]
 
 VIP = "10.77.0.50"
 MIN_REPLICAS = "min-replicas-to-write"
-TUNED = {"appendonly": "yes", MIN_REPLICAS: "1", "repl-diskless-sync": "yes",
+TUNED = {MIN_REPLICAS: "1", "repl-diskless-sync": "yes",
          "repl-diskless-sync-delay": "5", "crash-memcheck-enabled": "no"}
-
-
-def start_servers(make_cluster, **options):
-    c = make_cluster(start=False, probe=False, **options)
-    c.start(svipd=False)
-    return c
-
-
-def conf(c, name, port=6379) -> Path:
-    return c.hosts[name].dir / f"redis-{port}.d/redis.conf"
-
-
-def append(path, text):
-    path.write_text(path.read_text() + text)
-
-
-def call(c, name, *words, port=6379):
-    with c.redis(name, port) as redis:
-        return redis.call(*words)
-
-
-def get(c, name, *settings, port=6379):
-    return {key: call(c, name, "CONFIG", "GET", key, port=port)[1] for key in settings}
-
-
-def restart(c, name):
-    c.kill_redis(name)
-    c.start_redis(name)
-    eventually(lambda: "loading:0" in call(c, name, "INFO", "persistence"), "Redis has loaded")
 
 
 def narrow_bind(c, name, bind=None):
@@ -93,21 +64,17 @@ def test_a_running_cluster_is_tuned_under_a_client_and_check_is_content(make_clu
     assert not noted & set(list_notes(c, "h1"))
     assert all(id in call(c, name, "INFO", "server") for id, name in zip(run_ids, c.nodes))
     assert c.holders() == {"h1"} and c.epoch() == 0
-    written = call(c, "h1", "GET", "n")
-    for name in c.nodes:
-        c.power_off(name)
-    c.boot("h1", programs=False)
-    c.start_redis("h1")
-    eventually(lambda: call(c, "h1", "GET", "n") == written, "the append-only file has the data")
-    assert get(c, "h1", *TUNED) == TUNED
+    restart(c, "h3")
+    assert get(c, "h3", "appendonly", *TUNED) == {"appendonly": "no", **TUNED}
 
 
+@pytest.mark.quick
 def test_nothing_changes_without_consent(make_cluster):
     c = start_servers(make_cluster)
     narrow_bind(c, "h2")
     before = snapshot(c, "h2")
     plan = run_tune(c, "h2", "--dry-run", "--yes")
-    assert plan.returncode == 3 and "appendonly: no -> yes\n      Otherwise a master" in plan.stdout
+    assert plan.returncode == 3 and f"{MIN_REPLICAS}: 0 -> 1\n      Otherwise a master" in plan.stdout
     assert max(map(len, plan.stdout.splitlines())) <= 80, plan.stdout
     unasked = run_tune(c, "h2")
     assert unasked.returncode == 3 and "add --yes" in unasked.stdout
@@ -118,27 +85,28 @@ def test_nothing_changes_without_consent(make_cluster):
     assert answer_prompt(c, "h2", lambda: "y")[0] == 0 and get(c, "h2", *TUNED) == TUNED
 
 
-def answer_prompt(c, name, answer):
-    """Calls answer() at the prompt, and types the result. Returns the status and the output."""
-    keyboard, terminal = pty.openpty()
-    shown = b""
+@pytest.mark.quick
+def test_a_change_that_was_not_shown_is_not_made(make_cluster):
+    c = start_servers(make_cluster, hosts=1, redis="crash-memcheck-enabled no\n")
 
-    def read():
-        nonlocal shown
-        while select.select([keyboard], [], [], 0)[0]:
-            shown += os.read(keyboard, 4096)
-        return shown.decode()
-    with subprocess.Popen(isolate(c, name, "exec " + format_tune(c, name)), stdin=terminal,
-                          stdout=terminal, stderr=terminal) as process:
-        try:
-            eventually(lambda: read().endswith("[y/N] "), read, patience=60)
-            os.write(keyboard, answer().encode() + b"\n")
-            eventually(lambda: read() and process.poll() is not None, read, patience=60)
-            return process.returncode, read()
-        finally:
-            process.kill()
-            os.close(keyboard)
-            os.close(terminal)
+    def spoil_setting():
+        call(c, "h1", "CONFIG", "SET", "crash-memcheck-enabled", "yes")
+        return "y"
+    status, shown = answer_prompt(c, "h1", spoil_setting)
+    assert status == 3 and "was not in the plan" in " ".join(shown.split()), shown
+    assert get(c, "h1", "crash-memcheck-enabled", "repl-diskless-sync-delay") == {
+        "crash-memcheck-enabled": "yes", "repl-diskless-sync-delay": "5"}
+
+
+@pytest.mark.quick
+def test_no_timeout_is_changed_during_a_failover(make_cluster):
+    """The replica may not be promoted, so the failover lasts for its whole timeout."""
+    c = start_servers(make_cluster, hosts=2, failover_timeout=3_600_000)
+    call(c, "h2", "ACL", "SETUSER", "default", "-slaveof", "-replicaof")
+    c.sentinel_failover(via="h1")
+    assert list_left(tune(c, "h2"))["failover-timeout"] == "a failover is in progress"
+    master = pairs(call(c, "h2", "SENTINEL", "MASTER", "mymaster", port=SENTINEL_PORT))
+    assert master["failover-timeout"] == "3600000"
 
 
 def test_no_replica_is_required_if_that_could_refuse_writes(make_cluster):
@@ -150,7 +118,7 @@ def test_no_replica_is_required_if_that_could_refuse_writes(make_cluster):
         return "y"
     status, shown = answer_prompt(c, "h2", lambda: lose_replica("h3", 1))
     assert status == 3 and "after a host has failed" in " ".join(shown.split()), shown
-    assert get(c, "h2", MIN_REPLICAS, "appendonly") == {MIN_REPLICAS: "0", "appendonly": "yes"}
+    assert get(c, "h2", *TUNED) == {**TUNED, MIN_REPLICAS: "0"}
     assert "after a host has failed" in list_left(tune(c, "h1"))[MIN_REPLICAS]
     lose_replica("h2", 0)
     assert "refuse writes now" in list_left(tune(c, "h1"))[MIN_REPLICAS]
@@ -158,14 +126,23 @@ def test_no_replica_is_required_if_that_could_refuse_writes(make_cluster):
     assert "refused" in list_left(tune(c, "h2"))[None]
 
 
-def test_a_cache_on_two_hosts_needs_neither_a_file_nor_a_replica(make_cluster):
+@pytest.mark.quick
+def test_a_cache_gets_no_required_replica_and_no_word_on_persistence(make_cluster):
+    c = start_servers(make_cluster)
+    for name in "h2", "h3":
+        call(c, name, "CONFIG", "SET", "appendonly", "yes")
+    done = run_tune(c, "h1", "--yes", "--cache")
+    assert done.returncode == 0 and not re.search("append|power|snapshot|min-replicas", done.stdout), done
+    assert get(c, "h1", "appendonly", *TUNED) == {**TUNED, "appendonly": "no", MIN_REPLICAS: "0"}
+    assert run_tune(c, "h1", "--yes", "--cache", "--append-only").returncode == 2
+
+
+def test_two_hosts_need_no_replica_and_only_the_own_sentinel_is_changed(make_cluster):
     c = start_servers(make_cluster, hosts=2, extra=["witness"], sentinels=["h1", "h2", "witness"])
-    result = tune(c, "h1", "--cache")
-    assert result["tuned"] and not {"appendonly", MIN_REPLICAS} & list_changed(result)
-    assert get(c, "h1", "appendonly", MIN_REPLICAS) == {"appendonly": "no", MIN_REPLICAS: "0"}
+    assert tune(c, "h1")["tuned"] and get(c, "h1", MIN_REPLICAS) == {MIN_REPLICAS: "0"}
     timeouts = [pairs(call(c, name, "SENTINEL", "MASTER", "mymaster", port=SENTINEL_PORT))
                 ["failover-timeout"] for name in c.sentinels]
-    assert timeouts == ["10000", "4000", "4000"], "only this host's Sentinel is changed"
+    assert timeouts == ["10000", "4000", "4000"]
 
 
 def test_edits_stay_and_temporary_settings_are_not_saved(make_cluster):
@@ -189,7 +166,7 @@ def test_edits_stay_and_temporary_settings_are_not_saved(make_cluster):
 def test_an_included_file_counts_and_is_never_changed(make_cluster):
     c = start_servers(make_cluster)
     included = c.dir / "common.conf"
-    included.write_text(text := "appendonly no\ncrash-memcheck-enabled no\n" + REDIS_LINES)
+    included.write_text(text := "repl-diskless-sync no\ncrash-memcheck-enabled no\n" + REDIS_LINES)
     append(conf(c, "h2"), f"include {included}\n")
     restart(c, "h2")
     c.wait_replicas("h1")
@@ -198,7 +175,106 @@ def test_an_included_file_counts_and_is_never_changed(make_cluster):
     assert "crash-memcheck-enabled" not in list_changed(result) and included.read_text() == text
     call(c, "h2", "CONFIG", "REWRITE")
     restart(c, "h2")
-    assert get(c, "h2", "appendonly") == {"appendonly": "yes"}
+    assert get(c, "h2", "repl-diskless-sync") == {"repl-diskless-sync": "yes"}
+
+
+@pytest.mark.quick
+def test_a_line_that_the_next_rewrite_would_drop_does_not_count_as_saved(make_cluster):
+    """The main file has each setting before the include, and after it."""
+    c = start_servers(make_cluster, hosts=1)
+    (included := c.dir / "common.conf").write_text(
+        wrong := f"crash-memcheck-enabled yes\nappendonly no\nbind {c.address('h1')} 127.0.0.1\n")
+    append(conf(c, "h1"), f"{wrong}include {included}\n{wrong}")
+    restart(c, "h1")
+    overridden = {"crash-memcheck-enabled", "appendonly", "bind"}
+    assert set(list_left(tune(c, "h1", "--append-only"))) == overridden
+    assert get(c, "h1", "appendonly") == {"appendonly": "no"}
+
+    append(conf(c, "h1"), "crash-memcheck-enabled no\n")
+    call(c, "h1", "CONFIG", "SET", "crash-memcheck-enabled", "no")
+    assert "crash-memcheck-enabled" in list_left(tune(c, "h1")), "that line is fine only until a rewrite"
+    included.write_text(f"crash-memcheck-enabled no\nbind {c.address('h1')} 127.0.0.1 -{VIP}\n")
+    assert tune(c, "h1", "--append-only")["tuned"]
+    call(c, "h1", "CONFIG", "REWRITE")
+    restart(c, "h1")
+    assert tune(c, "h1", "--append-only", "--dry-run")["tuned"]
+
+
+@pytest.mark.quick("redis-6379.d/second.conf")
+@pytest.mark.parametrize("place", ["redis-6379.d/second.conf", "redis-6379.d/second/redis.conf", "second/redis.conf"])
+def test_a_file_that_another_redis_includes_is_not_changed(make_cluster, place):
+    """A running value would reach that file, too, with the next failover."""
+    c = start_servers(make_cluster, hosts=1)
+    second = c.hosts["h1"].dir / place
+    second.parent.mkdir(exist_ok=True)
+    (link := c.dir / "link.conf").symlink_to(conf(c, "h1"))
+    second.write_text(f'INCLUDE "{link}"\nport 6381\n')
+    before = snapshot(c, "h1")[0], conf(c, "h1").read_text()
+    result = tune(c, "h1", "--append-only")
+    assert all(str(second) in list_left(result)[name] for name in ("appendonly", "crash-memcheck-enabled"))
+    assert (snapshot(c, "h1")[0], conf(c, "h1").read_text()) == before and result["templates"] == []
+    second.write_text("port 6381\n")
+    assert tune(c, "h1", "--append-only")["tuned"]
+
+
+def test_a_running_redis_is_found_by_the_file_in_its_directory(make_cluster):
+    c = start_servers(make_cluster, hosts=1)
+    (far := c.dir / "opt/second").mkdir(parents=True)
+    (far / "own.conf").write_text(f"include {conf(c, 'h1')}\nport 6381\ndir {far}\n")
+    c._spawn(c.hosts["h1"], "second", [server("server"), str(far / "own.conf")])
+    eventually(lambda: call(c, "h1", "PING", port=6381), "the second Redis runs")
+    assert "own.conf" in list_left(tune(c, "h1"))["crash-memcheck-enabled"]
+
+
+@pytest.mark.quick
+def test_the_printed_lines_keep_a_template_tuned(make_cluster):
+    c = start_servers(make_cluster, hosts=1)
+    narrow_bind(c, "h1")
+    template = conf(c, "h1").read_text()
+    planned = tune(c, "h1", "--dry-run")["templates"]
+    shown = run_tune(c, "h1", "--yes").stdout
+    lines = re.findall(r"(?m)^ {8}(\S.*)", shown.split("template:")[1].split("note ")[0])
+    assert f"bind {c.address('h1')} 127.0.0.1 -{VIP}" in lines, shown
+    assert tune(c, "h1")["templates"] == planned == [{"where": str(conf(c, "h1")), "lines": lines}]
+    conf(c, "h1").write_text(template + "".join(f"{line}\n" for line in lines))
+    restart(c, "h1")
+    assert tune(c, "h1", "--dry-run")["tuned"]
+
+
+def test_several_masters_are_tuned_or_only_the_named_one(make_cluster):
+    c = start_servers(make_cluster, hosts=1, instances=[Instance(), Instance("second", 6380, ["10.77.0.51"])])
+
+    def list_values(port, master):
+        monitor = pairs(call(c, "h1", "SENTINEL", "MASTER", master, port=SENTINEL_PORT))
+        return *get(c, "h1", "appendonly", "crash-memcheck-enabled", port=port).values(), monitor["failover-timeout"]
+    assert tune(c, "h1", "--append-only", "second")["tuned"]
+    assert [list_values(6379, "mymaster"), list_values(6380, "second")] == [("no", "yes", "4000"), ("yes", "no", "10000")]
+    assert tune(c, "h1")["tuned"] and list_values(6379, "mymaster") == ("no", "no", "10000")
+    done = run_tune(c, "h1", "--yes", "third")
+    assert done.returncode == 1 and 'no vip "third"' in done.stderr, done
+
+
+def test_the_dry_run_leaves_what_would_fail(make_cluster):
+    c = start_servers(make_cluster, hosts=1)
+    narrow_bind(c, "h1")
+
+    def check_dry_run(setting, words, before=""):
+        plan, result = (tune(c, "h1", *option, before=before) for option in (["--dry-run"], []))
+        assert (plan["changes"], plan["left"]) == (result["changes"], result["left"])
+        assert words in list_left(plan)[setting]
+    sysctl = "net.ipv4.ip_nonlocal_bind"
+    check_dry_run(sysctl, "Read-only", before="mount -o bind,ro /proc/sys /proc/sys; ")
+    netns.run(c.hosts["h1"].ns, "sysctl", "-w", f"{sysctl}=1")
+    with netns.inside(c.hosts["h1"].ns):
+        proxy = socket.create_server((VIP, 6379))
+    with proxy:
+        check_dry_run(sysctl, "Read-only", before="mount -o bind,ro /etc /etc; ")
+        check_dry_run("bind", "another program listens")
+    call(c, "h1", "SENTINEL", "SET", "mymaster", "failover-timeout", 4000, port=SENTINEL_PORT)
+    call(c, "h1", "ACL", "SETUSER", "default", "-sentinel", "+sentinel|master", port=SENTINEL_PORT)
+    call(c, "h1", "ACL", "SETUSER", "default", "-config", "+config|get")
+    check_dry_run("bind", "NOPERM")
+    check_dry_run("failover-timeout", "NOPERM")
 
 
 @pytest.mark.parametrize("vip", [VIP, "fd77::50"])
@@ -232,105 +308,6 @@ def test_a_narrow_bind_gets_the_vip_and_no_other_network(make_cluster, vip):
     assert tune(c, "h3")["tuned"] and vip not in get(c, "h3", "bind")["bind"], "a proxy has the VIP"
 
 
-def test_the_first_append_only_file_needs_room_and_a_default_user(make_cluster):
-    c = start_servers(make_cluster)
-    (c.dir / "meminfo").write_text("MemAvailable: 100 kB\n")
-    no_memory = f"mount --bind {c.dir}/meminfo /proc/meminfo; "
-    assert "of memory" in list_left(tune(c, "h1", before=no_memory))["appendonly"]
-    text = conf(c, "h1").read_text()
-    append(conf(c, "h1"), "user default off\n")
-    assert "user default" in list_left(tune(c, "h1"))["appendonly"]
-    conf(c, "h1").write_text(text + "user default on nopass ~* &* +@all -@write\n")
-    assert "user default" in list_left(tune(c, "h1"))["appendonly"]
-    conf(c, "h1").write_text(text + "user default off ~* &* +@all\n")
-    assert tune(c, "h1")["tuned"]
-
-    small = c.dir / "small"
-    small.mkdir()
-    c.kill_redis("h2")
-    append(conf(c, "h2"), f"dir {small}\n")
-    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=8m", "none", small], check=True)
-    try:
-        c.start_redis("h2")
-        c.wait_replicas("h1")
-        assert "the disk has" in list_left(tune(c, "h2"))["appendonly"]
-        assert get(c, "h2", *TUNED) == {**TUNED, "appendonly": "no"}
-    finally:
-        subprocess.run(["umount", "--lazy", small], check=True)
-
-
-def test_an_interrupted_run_saves_nothing_early_and_the_next_finishes(make_cluster):
-    c = start_servers(make_cluster, hosts=1)
-    call(c, "h1", "SET", "k", "kept")
-    call(c, "h1", "CONFIG", "SET", "rdb-key-save-delay", 4_000_000)
-    with subprocess.Popen(isolate(c, "h1", "exec " + format_tune(c, "h1", "--yes"))) as process:
-        eventually(lambda: "aof_rewrite_in_progress:1" in call(c, "h1", "INFO"), "Redis writes")
-        process.send_signal(signal.SIGKILL)
-    assert "appendonly" not in conf(c, "h1").read_text()
-    assert tune(c, "h1")["tuned"]
-    restart(c, "h1")
-    assert call(c, "h1", "GET", "k") == "kept" and get(c, "h1", "appendonly")["appendonly"] == "yes"
-
-
-@pytest.mark.parametrize("before", ["nothing", "a rewrite", "an interrupted run"])
-def test_an_append_only_file_that_fails_is_turned_off_again(make_cluster, before):
-    c = start_servers(make_cluster, hosts=1)
-    call(c, "h1", "SET", "k", "v")
-    call(c, "h1", "CONFIG", "SET", "rdb-key-save-delay", 30_000_000)
-    pid = c.hosts["h1"].procs["redis-6379"].pid
-    if before == "an interrupted run":
-        call(c, "h1", "CONFIG", "SET", "appendonly", "yes")
-    with subprocess.Popen(isolate(c, "h1", format_tune(c, "h1", "--yes", "-j")),
-                          stdout=subprocess.PIPE) as process:
-        children = Path(f"/proc/{pid}/task/{pid}/children")
-        eventually(children.read_text, "Redis writes", patience=60)
-        if before == "a rewrite":
-            call(c, "h1", "CONFIG", "REWRITE")
-
-        def has_ended():
-            for child in children.read_text().split():
-                os.kill(int(child), signal.SIGKILL)
-            return process.poll() is not None
-        eventually(has_ended, "tune ends", every=0.5, patience=60)
-        assert "failed to write" in list_left(json.load(process.stdout))["appendonly"]
-    assert get(c, "h1", "appendonly") == {"appendonly": "no"}
-    call(c, "h1", "CONFIG", "SET", "rdb-key-save-delay", 0)
-    eventually(lambda: not children.read_text(), "Redis has given up")
-    call(c, "h1", "SAVE")
-    restart(c, "h1")
-    assert call(c, "h1", "GET", "k") == "v"
-
-
-def test_several_masters_are_tuned_and_share_no_append_only_file(make_cluster):
-    instances = [Instance(), Instance("second", 6380, ["10.77.0.51"])]
-    c = start_servers(make_cluster, instances=instances)
-    assert tune(c, "h2")["tuned"]
-    assert get(c, "h2", *TUNED) == get(c, "h2", *TUNED, port=6380) == TUNED
-    second = pairs(call(c, "h2", "SENTINEL", "MASTER", "second", port=SENTINEL_PORT))
-    assert second["failover-timeout"] == "10000"
-    c.kill_redis("h3", instances[1])
-    append(conf(c, "h3", 6380), f"dir {conf(c, 'h3').parent}\ndbfilename second.rdb\n")
-    c.start_redis("h3", instances[1])
-    c.wait_replicas("h1")
-    assert "another server" in list_left(tune(c, "h3"))["appendonly"]
-    assert get(c, "h3", "appendonly", port=6380) == {"appendonly": "no"}
-
-
-def test_an_append_only_file_that_nobody_has_open_is_not_overwritten(make_cluster):
-    """It may be that of a stopped server in the same directory."""
-    c = start_servers(make_cluster, hosts=1)
-    call(c, "h1", "CONFIG", "SET", "appendonly", "yes")
-    eventually(lambda: "aof_rewrite_in_progress:0" in call(c, "h1", "INFO"), "the file is complete")
-    call(c, "h1", "CONFIG", "SET", "appendonly", "no")
-    call(c, "h1", "SET", "k", "newer")
-    detail = list_left(tune(c, "h1"))["appendonly"]
-    assert "another server" in detail and get(c, "h1", "appendonly") == {"appendonly": "no"}
-    Path(detail.split()[0]).rename(c.dir / "old")
-    assert tune(c, "h1")["tuned"]
-    restart(c, "h1")
-    assert call(c, "h1", "GET", "k") == "newer"
-
-
 def test_root_writes_no_file_that_redis_could_not_write(make_cluster):
     c = start_servers(make_cluster, hosts=1)
     c.kill_redis("h1")
@@ -341,10 +318,14 @@ def test_root_writes_no_file_that_redis_could_not_write(make_cluster):
     c.start_redis("h1", before=as_nobody.split())
     eventually(lambda: call(c, "h1", "PING"), "Redis runs")
     text = conf(c, "h1").read_text()
-    assert "Permission denied" in list_left(tune(c, "h1", "--cache"))["crash-memcheck-enabled"]
+    for option in ["--dry-run"], []:
+        assert "Permission denied" in list_left(tune(c, "h1", *option))["crash-memcheck-enabled"]
     assert conf(c, "h1").read_text() == text
     shutil.chown(conf(c, "h1"), "nobody")
-    assert tune(c, "h1", "--cache")["tuned"]
+    (conf(c, "h1").parent / "appendonlydir").mkdir()
+    if server_version() >= (7, 0):
+        assert "Permission denied" in list_left(tune(c, "h1", "--append-only", "--dry-run"))["appendonly"]
+    assert tune(c, "h1")["tuned"]
 
 
 def test_with_tls_and_an_acl_user_it_does_what_that_user_may(make_cluster):
@@ -360,7 +341,7 @@ def test_with_tls_and_an_acl_user_it_does_what_that_user_may(make_cluster):
     call(c, "h3", "ACL", "SETUSER", "svipd", "-config", "+config|get")
     text = conf(c, "h3").read_text()
     result = tune(c, "h3")
-    assert "NOPERM" in list_left(result)["appendonly"] and conf(c, "h3").read_text() == text
+    assert "NOPERM" in list_left(result)[MIN_REPLICAS] and conf(c, "h3").read_text() == text
     assert "failover-timeout" in list_changed(result)
     call(c, "h1", "ACL", "SETUSER", "svipd", "-config")
     result = tune(c, "h1", "--dry-run")
@@ -381,9 +362,10 @@ def test_a_redis_in_a_container_gets_what_is_safe_without_its_files(make_cluster
     c = start_servers(make_cluster)
     narrow_bind(c, "h2")
     text = conf(c, "h2").read_text()
-    result = tune(c, "h2", before="unshare --pid --fork --mount-proc ")
+    result = tune(c, "h2", "--append-only", before="unshare --pid --fork --mount-proc ")
     assert set(list_left(result)) == {None, "appendonly", "bind"}
-    assert get(c, "h2", *TUNED) == {**TUNED, "appendonly": "no"}
+    assert get(c, "h2", "appendonly", *TUNED) == {**TUNED, "appendonly": "no"}
+    assert f"{MIN_REPLICAS} 1" in result["templates"][0]["lines"]
     assert conf(c, "h2").read_text() == text and not any(own_etc(c, "h2").iterdir())
     assert ("replica-ignore-disk-write-errors" in list_changed(result)) == (server_version() >= (7, 0))
 

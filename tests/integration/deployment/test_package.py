@@ -190,7 +190,7 @@ def test_bare_hosts_that_have_followed_the_manual_get_no_note_and_start_again(ma
     handover = follow_the_readme(c, hosts, package, passwords, tune=True)
     for host in hosts.values():
         host.sh("svipctl wait-ready")
-        assert notes(host) == []
+        assert [row["name"] for row in notes(host)] == ["appendonly"]
         assert "NOAUTH" in host.sh("$R-cli PING") and "NOAUTH" in host.sh("$R-cli -p 26379 PING")
     assert c.holders() == {"h1"}
     h3.sh(handover)

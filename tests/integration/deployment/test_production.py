@@ -101,7 +101,7 @@ def test_ten_pastes_lead_to_production(make_cluster, monkeypatch):
     shown = at_a_terminal(h1, ask)
     print(shown)
     assert "work is left on: no host" in shown
-    assert [row["name"] for host in hosts.values() for row in notes(host)] == []
+    assert [row["name"] for host in hosts.values() for row in notes(host)] == ["appendonly"] * 3
     writer.wait_writing()
     with c.redis(c.named()) as master:
         assert not writer.missing(master)
@@ -122,9 +122,12 @@ def test_the_playbook_tunes_the_holder_last_and_reports_what_is_left(make_cluste
     assert list_values("min-replicas-to-write") == ["0"] * 3
     assert ansible.play("tune.yml", "-e", "svipd_cache=true") > 0
     assert re.findall(r"svipctl tune\] \**\nchanged: \[(.*?)\]", ansible.output)[2:] == ["h1"]
+    assert list_values("min-replicas-to-write") == ["0"] * 3 and "would lose the" not in ansible.output
+    assert ansible.play("tune.yml") > 0 and "would lose the writes since" in ansible.output
+    assert '"min-replicas-to-write 1"' in ansible.output
     assert list_values("min-replicas-to-write") + list_values("appendonly") == ["1"] * 3 + ["no"] * 3
     hosts["h2"].sh("echo 'user default on nopass' >>/etc/redis/redis.conf")
-    assert "user default lacks" in ansible.play("tune.yml", fails=True)
+    assert "user default lacks" in ansible.play("tune.yml", "-e", "svipd_append_only=true", fails=True)
     assert list_values("appendonly") == ["yes", "no", "yes"]
     hosts["h2"].sh("sed -i '$d' /etc/redis/redis.conf")
     assert ansible.play("tune.yml") > 0 and ansible.play("tune.yml") == 0

@@ -334,9 +334,9 @@ def test_the_append_only_file_keeps_transactions_although_the_default_user_is_di
 def test_the_append_only_file_is_turned_on_and_a_crash_meanwhile_loses_nothing(make_cluster, product):
     c, h1, h2, h3 = begin(make_cluster, product, redis="")
     written = fill(c, "h1", "key")
-    assert "the master's last: svipctl tune" in " ".join(h1.sh("svipctl check || :").split())
+    assert "on each node: svipctl tune --append-only" in " ".join(h1.sh("svipctl check || :").split())
     for host in h3, h2:
-        host.sh("svipctl tune --yes")
+        host.sh("svipctl tune --yes --append-only")
 
     call(c, "h1", "SAVE")
     call(c, "h1", "CONFIG", "SET", "rdb-key-save-delay", 2000000)  # the first file takes as long as with a large data set

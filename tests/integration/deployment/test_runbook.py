@@ -754,9 +754,13 @@ def follow_the_guide(make_cluster, product, small_disk=None):
         at_a_terminal(host, guide, "Redis", "Sentinel")
     h1 = hosts["h1"]
     eventually(lambda: [(v["replicas"], v["sentinels"]) for v in c.views().values()] == [(2, 3)] * 3, c.views, patience=90)
-    if small_disk:  # `svipctl tune` would not put an append-only file there
-        call(c, small_disk, "CONFIG", "SET", "appendonly", "yes")
     follow_the_readme(c, hosts, "deb/svipd_*.deb" if product == "redis" else package_for(h1.base, c.dir), tune=True)
+    for name, host in hosts.items():
+        if name == small_disk:  # `svipctl tune` would not put an append-only file there
+            call(c, name, "CONFIG", "SET", "appendonly", "yes")
+            call(c, name, "CONFIG", "REWRITE")
+        else:
+            host.sh("svipctl tune --yes --append-only")
     for host in hosts.values():
         host.type("svipctl wait-ready 300")
     call(c, "h1", "SET", "old", "1")

@@ -48,7 +48,7 @@ def test_the_units_are_tuned_without_a_restart_and_a_crashed_master_is_replaced(
         assert set(show(host, "$R-server")) == TUNED and host.sh(pids) == before
         assert tune(host) == {**tune(host, "--dry-run"), "tuned": True, "changes": []}
         assert host.sh("stat -c %a /etc/apt/apt.conf.d/51keep-$R") == "644\n"
-    assert [row["name"] for row in notes(h1) if "tune" in row["remedy"]] == []
+    assert [row["name"] for row in notes(h1) if "tune" in row["remedy"]] == ["appendonly"]
     h1.sh("svipctl wait-ready 120", timeout=140)
     writer = c.writer(rate=50)
     since = writer.wait_writing()
@@ -72,7 +72,8 @@ def test_a_template_is_tuned_and_what_overrides_a_setting_is_left(make_cluster):
           " --crash-memcheck-enabled yes\n")
     h2.sh("systemctl daemon-reload; systemctl start redis-server@a; svipctl wait-ready 120",
           timeout=140)
-    result = tune(h2)
+    plan, result = tune(h2, "--dry-run"), tune(h2)
+    assert (plan["changes"], plan["left"]) == (result["changes"], result["left"])
     assert set(list_left(result)) - {"core limit"} == {
         "RestartSec", "LimitCORE", "min-replicas-to-write", "crash-memcheck-enabled"}
     assert "TimeoutStartSec" in list_changed(result)
@@ -87,3 +88,49 @@ def test_a_template_is_tuned_and_what_overrides_a_setting_is_left(make_cluster):
     write(h3.path(f"{UNITS}/redis-server.service.d/own.conf"), "[Service]\nRestartSec=1min 5ms\n")
     h3.sh("systemctl daemon-reload")
     assert "RestartSec" not in list_changed(tune(h3)), "a longer delay is fine"
+
+
+def run_redis_in_unit(host: Server, unit: str, lines: str) -> None:
+    """Replaces Debian's unit by one that svipd's package does not know."""
+    write(host.path(f"{UNITS}/{unit}.service"), f"{lines}User=redis\n[Install]\nWantedBy=multi-user.target\n")
+    host.sh(f"systemctl daemon-reload; systemctl disable --now redis-server; systemctl enable --now {unit}\n"
+            "svipctl wait-ready 120", timeout=140)
+
+
+START = "[Service]\nExecStart=/usr/bin/redis-server /etc/redis/redis.conf --daemonize no"
+
+
+@pytest.mark.ci
+def test_a_unit_of_another_name_stops_after_the_handover_even_if_svipd_starts_later(make_cluster):
+    c, h1, h2, h3 = boot_hosts(make_cluster)
+    assert "Before" not in list_changed(tune(h1, "--dry-run")), "the package orders Debian's unit"
+    run_redis_in_unit(h3, "late", f"[Unit]\nAfter=svipd.service\n{START}\n")
+    run_redis_in_unit(h2, "redis_6379", f"{START}\n")
+    for host in h2, h3:
+        host.sh("systemctl stop svipd")
+    assert "starts after svipd" in list_left(tune(h3))["Before"]
+    assert "Before" in list_changed(tune(h2)) and tune(h2)["changes"] == []
+    for host in h2, h3:
+        host.sh("systemctl start svipd")
+    h2.sh(f"svipctl wait-ready 120; svipctl handover --to {c.address('h2')}; svipctl wait-ready 120", timeout=300)
+    assert "stop-order" not in {row["name"] for row in notes(h2)}
+    before = len(h2.journal())
+    h2.reboot()
+    stopping = "Stopping redis_6379.service"
+    journal = eventually(lambda: stopping in (text := h2.journal()[before:]) and text, h2.journal, every=0.3)
+    assert "Stopped svipd.service" in journal.split(stopping)[0], journal
+
+
+@pytest.mark.ci
+def test_the_options_in_a_units_variables_and_the_files_of_other_units_count(make_cluster):
+    c, h1, h2, h3 = boot_hosts(make_cluster)
+    write(h2.path("/etc/default/cache"), '# OPTIONS="--repl-diskless-sync no"\nOPTIONS="--appendonly no --loglevel notice"\n')
+    run_redis_in_unit(h2, "cache", f"{START} $OPTIONS $MORE\nEnvironmentFile=/etc/default/cache\n"
+                                   "EnvironmentFile=-/etc/default/none\nEnvironment='MORE=--crash-memcheck-enabled yes'\n")
+    left = list_left(tune(h2, "--yes --append-only"))
+    assert {name for name in left if "command line" in left[name]} == {"appendonly", "crash-memcheck-enabled"}
+    assert call(c, "h2", "CONFIG", "GET", "appendonly")[1] == "no"
+
+    write(h3.path(f"{UNITS}/second.service"), f"{START} --port 6381 --dir /tmp --pidfile '' --replicaof no one\n")
+    h3.sh("systemctl daemon-reload; systemctl start second")
+    assert "second.service" in list_left(tune(h3))["crash-memcheck-enabled"]

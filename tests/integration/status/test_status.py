@@ -191,9 +191,9 @@ def test_check_notes_what_differs_from_the_recommended_settings_with_commands_th
 
     def correct(found):
         for command in (command for row in found.values() for command in row["remedy_commands"]):
-            if command == "svipctl tune":
+            if command.startswith("svipctl tune"):
                 for name in reversed(c.nodes):
-                    tune(c, name)
+                    tune(c, name, *command.split()[2:])
             else:
                 assert run(c.hosts["h1"].ns, "sh", "-c", command).strip() == "OK", command
 
@@ -203,7 +203,7 @@ def test_check_notes_what_differs_from_the_recommended_settings_with_commands_th
     assert set(found) == {"appendonly", "min-replicas-to-write", "repl-diskless-sync", "repl-diskless-sync-delay", "down-after",
                           "crash-memcheck-enabled", "failover-timeout", "fence"} | ignore_errors
     assert "is yes on each host, and not no:" in found["crash-memcheck-enabled"]["detail"]
-    assert all(row["remedy_commands"] == ["svipctl tune"] for name, row in found.items() if name != "fence")
+    assert all(row["remedy_commands"] == ["svipctl tune"] for name, row in found.items() if name not in ("fence", "appendonly"))
     for name in c.nodes:
         with c.redis(name, SENTINEL_PORT) as sentinel:
             sentinel.call("SENTINEL", "SET", "mymaster", "quorum", 3)
