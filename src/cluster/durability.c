@@ -99,6 +99,12 @@ durability_judge_save(const char *save)
 }
 
 bool
+durability_lacks_aof(enum durability d)
+{
+	return d == DURABILITY_NOTHING || d == DURABILITY_SNAPSHOT;
+}
+
+bool
 durability_is_poorer(enum durability replica, enum durability master)
 {
 	if (master == DURABILITY_UNKNOWN)

@@ -48,6 +48,9 @@ enum durability durability_judge_replica(const struct durability_watch *,
 /* Judges the setting `save` alone. It is NULL if unknown. */
 enum durability durability_judge_save(const char *save);
 
+/* Returns true if that Redis is known to have no append-only file, not even an unfinished one. */
+bool durability_lacks_aof(enum durability);
+
 /* A master that has not been surveyed yet is better only than an unfinished file. */
 bool durability_is_poorer(enum durability replica, enum durability master);
 

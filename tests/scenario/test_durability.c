@@ -68,6 +68,39 @@ check_that_a_restart_and_a_power_loss_keep_the_data(void)
 	CHECK(healthy() && lost_writes() == 0);
 }
 
+/* ---- only the master lacks an append-only file ---- */
+
+static void
+aof_on_b(void)
+{
+	persist(A, SNAPSHOT);
+	persist(B, AOF);
+	persist(C, SNAPSHOT);
+}
+
+static void
+aof_on_replicas(void)
+{
+	aof_on_b();
+	persist(C, AOF);
+}
+
+STORY(health_warns_of_a_master_without_the_append_only_file_that_all_replicas_have)
+{
+	start(.before = aof_on_replicas);
+	run(NOTICE_MS);
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl_health(h),
+		    "WARNING*could overwrite the replicas' newer data*svipctl tune --append-only");
+}
+
+STORY(an_append_only_file_on_one_replica_is_no_reason_to_warn)
+{
+	start(.before = aof_on_b);
+	run(NOTICE_MS);
+	SAYS(svipctl_health(A), "SVIPD OK");
+}
+
 /* ---- only the master has an append-only file ---- */
 
 STORY(replicas_with_only_snapshots_are_worse_than_a_master_with_an_append_only_file)

@@ -384,6 +384,18 @@ a_replica_must_persist_if_the_master_does(void **state)
 }
 
 static void
+a_master_must_have_the_append_only_file_if_all_replicas_have_it(void **state)
+{
+	GRADE((DISKS(SNAPSHOT, AOF), pair.all_have_aof = true), WARNING);
+	says("master-persistence", "but the master, 10.0.0.11:6379, has not",
+	    "on 10.0.0.11: svipctl tune --append-only");
+	GRADE((DISKS(NOTHING, AOF), pair.all_have_aof = true), WARNING);
+	GRADE((DISKS(UNKNOWN, AOF), pair.all_have_aof = true), NONE);
+	GRADE((DISKS(AOF, AOF), pair.all_have_aof = true), NONE);
+	GRADE((DISKS(SNAPSHOT, UNKNOWN), pair.all_have_aof = true), NONE);
+}
+
+static void
 a_replica_must_be_able_to_write_its_files(void **state)
 {
 	static char yes[] = "yes";
@@ -475,6 +487,7 @@ main(void)
 		    a_user_that_only_a_replica_has_counts_while_the_master_rejects_logins),
 		cmocka_unit_test(a_former_master_must_have_ended_its_failover_command),
 		cmocka_unit_test(a_replica_must_persist_if_the_master_does),
+		cmocka_unit_test(a_master_must_have_the_append_only_file_if_all_replicas_have_it),
 		cmocka_unit_test(a_replica_must_be_able_to_write_its_files),
 		cmocka_unit_test(missing_keyspace_events_are_a_note),
 		cmocka_unit_test(a_replica_needs_enough_replicas_of_its_own),
