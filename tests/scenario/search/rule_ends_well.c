@@ -133,6 +133,9 @@ warns_of_difference(const struct schedule *s, const char *health)
 		if (persists_less(s, h) &&
 		    warns_of(health, text("%s:6379 has appendonly no", net_address(h))))
 			return true;
+		if (s->disk[h] == AOF && s->disk[master()] != AOF &&
+		    warns_of(health, text("%s:6379 has appendonly yes", net_address(h))))
+			return true;
 		if (s->unlike_from_start && s->unlike[h] != ALIKE &&
 		    warns_of(health, text("%s:6379*%s", net_address(h), findings[s->unlike[h]])))
 			return true;
