@@ -144,6 +144,8 @@ tune_server(struct tune *t, int instance)
 		bool restarts_late = tune_unit(t, &s);
 
 		tune_upgrades(t, &s);
+		if (s.file[0] != '\0')
+			tune_save_check_rewriting(t, &s);
 		tune_bind(t, &s);
 		tune_redis(t, &s, !restarts_late);
 		if (!t->given->cache)

@@ -6,7 +6,6 @@
 #include "tune_in.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -139,11 +138,11 @@ check_no_old_file(const struct aof *a, const char **next)
 static const char *
 check_directory(const struct aof *a, const char *path, const char **next)
 {
-	int error = tune_server_try_open(a->server, path, O_TMPFILE | O_WRONLY);
+	int error = tune_server_try_making_file(a->server, path);
 	struct stat st;
 
 	*next = "correct that; " TUNE_AGAIN;
-	if (error != 0 && error != ENOENT && error != EOPNOTSUPP)
+	if (error != 0 && error != ENOENT)
 		return text_of("Redis' user cannot write to %s: %s", path, strerror(error));
 	if (stat(path, &st) == 0 && st.st_dev != a->server->own->disk)
 		return text_of("%s is on another file system than Redis' directory", path);

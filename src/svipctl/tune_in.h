@@ -144,6 +144,8 @@ const char *tune_server_set(struct tune_server *, const char *name, const char *
 bool tune_server_may_set(struct tune *, struct tune_server *, const char *name);
 /* Opens a file with the permissions of Redis' user, and closes it. Returns 0 or an errno. */
 int tune_server_try_open(const struct tune_server *, const char *path, int flags);
+/* Tests whether that user could make a file in this directory. Returns 0 or an errno. */
+int tune_server_try_making_file(const struct tune_server *, const char *directory);
 /* Appends lines to its redis.conf, with those permissions. */
 const char *tune_server_append(const struct tune_server *, const char *lines);
 
@@ -164,6 +166,8 @@ void tune_save_leave_overridden(struct tune *, const struct tune_server *, const
     const struct tune_saved *, const char *wanted);
 /* Returns true if redis.conf may get a line. Otherwise it records that this setting is left. */
 bool tune_save_is_possible(struct tune *, const struct tune_server *, const char *name);
+/* Records it if Redis itself could not save a new role in that file. */
+void tune_save_check_rewriting(struct tune *, const struct tune_server *);
 /* Saves one setting in redis.conf, and leaves the rest of that file as it is. */
 const char *tune_save_setting(const struct tune_server *, const char *name, const char *value);
 

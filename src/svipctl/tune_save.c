@@ -5,7 +5,9 @@
  */
 #include "tune_in.h"
 
+#include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <sys/statvfs.h>
 
@@ -100,6 +102,33 @@ tune_save_is_possible(struct tune *t, const struct tune_server *s, const char *n
 	else
 		return true;
 	return false;
+}
+
+static bool
+is_read_only_for_redis(const struct tune_server *s, const char *path)
+{
+	struct statvfs disk;
+
+	return statvfs(text_of("/proc/%d/root%s", (int)s->pid, path), &disk) == 0 &&
+	       (disk.f_flag & ST_RDONLY) != 0;
+}
+
+/* A rewrite makes a new file beside the old one, and renames it. */
+void
+tune_save_check_rewriting(struct tune *t, const struct tune_server *s)
+{
+	char path[SET_PATH_MAX];
+	const char *directory = dirname(strcpy(path, s->file));
+	int error = tune_server_try_making_file(s, directory);
+
+	if (is_read_only_for_redis(s, s->file) || is_read_only_for_redis(s, directory))
+		error = EROFS;
+	if (error != 0)
+		tune_leave(t, s->name, "CONFIG REWRITE",
+		    text_of(
+		        "Redis cannot replace %s, so it would restart in an outdated role after a failover: %s",
+		        s->file, strerror(error)),
+		    "let Redis' user and its unit write that file and its directory; " TUNE_AGAIN);
 }
 
 /*

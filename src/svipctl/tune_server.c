@@ -172,6 +172,15 @@ tune_server_try_open(const struct tune_server *s, const char *path, int flags)
 	return error;
 }
 
+/* The file has no name, and so leaves no trace. Not every file system has such files. */
+int
+tune_server_try_making_file(const struct tune_server *s, const char *directory)
+{
+	int error = tune_server_try_open(s, directory, O_TMPFILE | O_WRONLY);
+
+	return error == EOPNOTSUPP ? 0 : error;
+}
+
 const char *
 tune_server_append(const struct tune_server *s, const char *lines)
 {

@@ -326,6 +326,18 @@ def test_root_writes_no_file_that_redis_could_not_write(make_cluster):
     if server_version() >= (7, 0):
         assert "Permission denied" in list_left(tune(c, "h1", "--append-only", "--dry-run"))["appendonly"]
     assert tune(c, "h1")["tuned"]
+    shutil.chown(conf(c, "h1").parent, "root")
+    assert "Permission denied" in list_left(tune(c, "h1"))["CONFIG REWRITE"]
+
+
+def test_a_file_that_is_read_only_for_redis_alone_is_left(make_cluster):
+    """A unit's ReadOnlyPaths has this effect."""
+    c = start_servers(make_cluster, hosts=1)
+    c.kill_redis("h1")
+    protect = 'mount -o bind,ro "$0" "$0" && exec "$@"'
+    c.start_redis("h1", before=["unshare", "--mount", "sh", "-c", protect, str(conf(c, "h1"))])
+    eventually(lambda: call(c, "h1", "PING"), "Redis runs")
+    assert "Read-only" in list_left(tune(c, "h1"))["CONFIG REWRITE"]
 
 
 def test_with_tls_and_an_acl_user_it_does_what_that_user_may(make_cluster):
