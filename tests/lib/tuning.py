@@ -111,4 +111,8 @@ def get(c, name, *settings, port=6379):
 def restart(c, name):
     c.kill_redis(name)
     c.start_redis(name)
-    eventually(lambda: "loading:0" in call(c, name, "INFO", "persistence"), "Redis has loaded")
+    wait_loaded(c, name)
+
+
+def wait_loaded(c: Cluster, name: str, port: int = 6379) -> None:
+    eventually(lambda: "\nloading:0" in call(c, name, "INFO", "persistence", port=port), "Redis has loaded")

@@ -12,7 +12,7 @@ import pytest
 from cluster import Cluster, Instance, server_version
 from netns import eventually
 from tuning import (answer_prompt, append, call, conf, format_tune, get, isolate, list_changed, list_left,
-                    restart, run_tune, start_servers, tune)
+                    restart, run_tune, start_servers, tune, wait_loaded)
 
 pytestmark = [pytest.mark.ci, pytest.mark.root]
 
@@ -36,11 +36,11 @@ def flatten(text: str) -> str:
     return " ".join(text.split())
 
 
-def move_directory(c: Cluster, instance: Instance, lines: str) -> None:
+def restart_with_lines(c: Cluster, instance: Instance, lines: str) -> None:
     c.kill_redis("h1", instance)
     append(conf(c, "h1", instance.port), lines)
     c.start_redis("h1", instance)
-    eventually(lambda: call(c, "h1", "PING", port=instance.port), "Redis runs")
+    wait_loaded(c, "h1", instance.port)
 
 
 @contextlib.contextmanager
@@ -191,7 +191,7 @@ def test_the_file_needs_memory_and_room_beside_the_other_masters(make_cluster):
     with mount_disk(c.dir / "disk", "80m") as disk:
         for instance in TWO_MASTERS:
             (disk / instance.name).mkdir()
-            move_directory(c, instance, f"dir {disk / instance.name}\n")
+            restart_with_lines(c, instance, f"dir {disk / instance.name}\n")
         assert "the disk has" in find_refusal(c, "h1")
         subprocess.run(["mount", "-o", "remount,size=150m", disk], check=True)
         for options in ["--dry-run"], [], ["second"]:
@@ -206,7 +206,7 @@ def test_the_file_needs_memory_and_room_beside_the_other_masters(make_cluster):
 def test_four_times_the_data_must_fit(make_cluster):
     c = start_servers(make_cluster, hosts=1)
     with mount_disk(c.dir / "disk", "400m") as disk:
-        move_directory(c, Instance(), f"dir {disk}\n")
+        restart_with_lines(c, Instance(), f"dir {disk}\n")
         for n in range(100):
             call(c, "h1", "SETRANGE", n, 1_000_000, "x")
         assert "the disk has" in find_refusal(c, "h1")
@@ -216,16 +216,16 @@ def test_four_times_the_data_must_fit(make_cluster):
 
 def test_two_masters_in_one_directory_share_no_file(make_cluster):
     c = start_servers(make_cluster, hosts=1, instances=TWO_MASTERS)
-    move_directory(c, TWO_MASTERS[1], f"dir {conf(c, 'h1').parent}\ndbfilename second.rdb\n")
+    restart_with_lines(c, TWO_MASTERS[1], f"dir {conf(c, 'h1').parent}\ndbfilename second.rdb\n")
     for option in ["--dry-run"], []:
         left, = tune(c, "h1", OPTION, *option)["left"]
         assert left["where"].endswith(":6380") and "another server" in left["detail"]
-    move_directory(c, TWO_MASTERS[1], "appendfilename second.aof\n")
+    restart_with_lines(c, TWO_MASTERS[1], "appendfilename second.aof\n")
     assert tune(c, "h1", OPTION)["tuned"]
     for instance in TWO_MASTERS:
         call(c, "h1", "SET", "name", instance.name, port=instance.port)
     for instance in TWO_MASTERS:
-        move_directory(c, instance, "")
+        restart_with_lines(c, instance, "")
         assert call(c, "h1", "GET", "name", port=instance.port) == instance.name
 
 
