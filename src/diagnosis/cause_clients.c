@@ -7,7 +7,7 @@
 #include "status/node_report.h"
 
 static const char bind_line[] =
-    "on that Redis' host: «svipctl tune». It adds only the VIP to bind, or says why it cannot. If a tool writes ‹redis›.conf, also put the lines that it prints into the template";
+    "on each node: «svipctl tune». It adds only the VIP to Redis' bind, or says why it cannot. If a tool writes ‹redis›.conf, also put the lines that it prints into the template";
 
 static const char proxy_line[] =
     "if clients use a proxy on another port, set client-check = PORT in svipd.conf";
