@@ -10,6 +10,7 @@ import netns
 import pytest
 from cluster import Instance, program
 from netns import eventually, ip
+from servers import Server, needs_systemd
 from setups import start_servers
 from vips import OTHER, VIP, VIP6
 
@@ -283,3 +284,18 @@ def test_a_reload_refuses_a_new_address_that_is_used(make_cluster):
     eventually(lambda: len(c.instance("h1")["addresses"]) == 2, "the address is accepted")
     done = c.svipctl("h1", "reload", timeout=60)
     assert (done.returncode, done.stderr) == (0, ""), "an address that svipd has already is not checked"
+
+
+@pytest.mark.ci
+@pytest.mark.redis7
+@needs_systemd
+def test_the_units_reload_refuses_it_too(make_cluster):
+    c = make_cluster(hosts=1, extra=["stranger"], start=False, probe=False)
+    h1 = c.add(Server(c, "h1", {}))
+    add_address(c, "stranger", OTHER)
+    eventually(lambda: c.holders() == {"h1"}, c.describe, patience=60)
+    h1.sh('sed -i "/^ExecReload=/s,/.*/svipctl,$(command -v svipctl)," /etc/systemd/system/svipd.service\n'
+          f"systemctl daemon-reload; sed -i s/{VIP}/{OTHER}/ /etc/svipd/svipd.conf")
+    assert h1.systemctl("reload", "svipd")[0] != 0
+    eventually(lambda: c.hosts["stranger"].mac in h1.journal(), h1.journal)
+    assert c.holders() == {"h1"} and OTHER not in ip("addr show", ns=c.hosts["h1"].ns)
