@@ -38,8 +38,9 @@ queue_clear(struct queue *q)
 /* ---- hosts ---- */
 
 static const char *const addresses[HOSTS] = { "10.0.0.11", "10.0.0.12", "10.0.0.13", "10.0.0.14",
-	"10.0.0.15" };
-static const char *const names[HOSTS] = { "a.test", "b.test", "c.test", "d.test", "e.test" };
+	"10.0.0.15", "10.0.0.16" };
+static const char *const names[HOSTS] = { "a.test", "b.test", "c.test", "d.test", "e.test",
+	"f.test" };
 
 const char *
 net_address(int host)

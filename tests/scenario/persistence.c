@@ -97,6 +97,7 @@ end_rewrite(struct redis *r)
 	r->rewrite = NO_REWRITE;
 	if (r->rewrite_failed)
 		return;
+	r->aof_is_new = false;
 	r->aof_hole = r->new_aof_hole;
 	r->aof_base_keys = fake_redis_last(r)->keys;
 	r->aof_changes = 0;
@@ -134,14 +135,14 @@ load(struct redis *r, enum disk disk)
 {
 	struct data *d = &r->data;
 	bool forgets = r->forgets_offset && r->master == NOBODY;
-	bool has_position = disk == SNAPSHOT && r->snapshot.id != 0 && !forgets;
+	bool has_position = disk == SNAPSHOT && r->snapshot.id != 0 && !forgets && !r->is_wiped;
 
-	if (disk == SNAPSHOT) {
-		fake_data_copy(d, &r->snapshot);
-	} else if (disk == EMPTY) {
+	if (disk == EMPTY || r->is_wiped) {
 		r->has_dump = false;
 		d->n = 1;
 		d->write[0] = (struct write){ 0 };
+	} else if (disk == SNAPSHOT) {
+		fake_data_copy(d, &r->snapshot);
 	} else if (r->aof_stopped || r->rewrite == FIRST_REWRITE) {
 		fake_data_copy(d, &r->stopped_aof);
 		r->aof_changes = r->stopped_aof_changes;
@@ -150,6 +151,8 @@ load(struct redis *r, enum disk disk)
 		d->write[i].offset =
 		    disk == AOF && r->estimates_offset ? d->write[i].offset / 2 : 0;
 	r->aof = disk == AOF;
+	r->aof_is_new = r->is_wiped;
+	r->is_wiped = false;
 	r->aof_stopped = r->aof_error = r->rewrite_failed = false;
 	r->aof_hole = false; /* unlike Redis, the fake starts in spite of one */
 	r->rewrite = NO_REWRITE;

@@ -110,6 +110,7 @@ static void
 persistence(const struct redis *r, struct reply *text)
 {
 	bool aof = r->aof && !r->aof_stopped && !is_starting(r);
+	uint32_t base_size = r->aof_is_new ? 0 : 89 + 40 * r->aof_base_keys;
 
 	reply_raw(text,
 	    "# Persistence\r\nloading:%d\r\nrdb_changes_since_last_save:%u\r\n"
@@ -129,7 +130,7 @@ persistence(const struct redis *r, struct reply *text)
 	reply_raw(text, "aof_rewrites:%u\r\n", r->rewrites);
 	if (r->aof)
 		reply_raw(text, "aof_current_size:%u\r\naof_base_size:%u\r\n",
-		    89 + 40 * (r->aof_base_keys + r->aof_changes), 89 + 40 * r->aof_base_keys);
+		    base_size + 40 * r->aof_changes, base_size);
 }
 
 static void

@@ -216,6 +216,8 @@ void prefer_b(void);
 void poll_replicas_together(void);
 /* Returns what it would load. Even without persistence, a full resynchronisation leaves a dump. */
 enum disk disk_of(int host);
+/* Removes the files of a Redis that is not running. Its settings stay. */
+void wipe_disk(int host);
 /* Writes keys on a master. They expire no sooner than those that were written before. */
 void add_expiring_keys(int host, int keys, int ttl_ms);
 

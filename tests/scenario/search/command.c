@@ -3,6 +3,7 @@
 #include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -14,8 +15,16 @@ static struct {
 	int first, runs, jobs, verbose, down_after_ms;
 	unsigned omitted;
 	bool brief, stop, exceptions, list, one_fault;
+	enum layout layout;
 	const char *rules, *pattern;
 } options = { .first = 1, .runs = 1 };
+
+static const char *const layouts[LAYOUTS] = {
+	[THREE_HOSTS] = "three",
+	[FIVE_HOSTS] = "five",
+	[TWO_HOSTS] = "two",
+	[SENTINELS_APART] = "apart",
+};
 
 void *
 search_shared(size_t size)
@@ -30,7 +39,10 @@ search_shared(size_t size)
 static void
 play_drawn(int seed)
 {
-	play_schedule(&schedule);
+	if (options.layout != NO_BLACKOUT)
+		rule_blackout(&schedule);
+	else
+		play_schedule(&schedule);
 }
 
 static bool
@@ -51,7 +63,10 @@ try_seed(const char *program, int seed)
 {
 	char replay[PATH_MAX];
 
-	draw_schedule(&schedule, seed, options.one_fault);
+	if (options.layout != NO_BLACKOUT)
+		draw_blackout(&schedule, seed, options.layout);
+	else
+		draw_schedule(&schedule, seed, options.one_fault);
 	if (options.pattern != NULL && !matches_pattern())
 		return;
 	if (options.down_after_ms != 0)
@@ -68,7 +83,8 @@ try_seed(const char *program, int seed)
 	if (!story_passes(&(struct story){ .play = play_drawn }, seed))
 		verdict_broken(
 		    NEVER_TWO, NO_EXCEPTION, "two holders or a crash; see the record above");
-	snprintf(replay, sizeof(replay), "%s search -v%s%s%s%s", program,
+	snprintf(replay, sizeof(replay), "%s search -v%s%s%s%s%s", program,
+	    options.layout != NO_BLACKOUT ? text(" -b %s", layouts[options.layout]) : "",
 	    options.one_fault ? " -1" : "",
 	    options.down_after_ms != 0 ? text(" -d %d", options.down_after_ms) : "",
 	    options.rules != NULL ? " -r " : "", options.rules ?: "");
@@ -97,9 +113,10 @@ static void
 usage(void)
 {
 	fputs(
-	    "usage: scenarios search [-1elqvx] [-d MS] [-j JOBS] [-n RUNS] [-o EVENT] [-r RULES]\n"
-	    "                        [-w WORDS] [SEED]\n"
+	    "usage: scenarios search [-1elqvx] [-b LAYOUT] [-d MS] [-j JOBS] [-n RUNS] [-o EVENT]\n"
+	    "                        [-r RULES] [-w WORDS] [SEED]\n"
 	    "  -1        draw one fault and default settings; no run may then break a rule\n"
+	    "  -b LAYOUT draw blackouts of the layout three, five, two or apart\n"
 	    "  -d MS     give every seed this down-after-milliseconds\n"
 	    "  -e        also print the runs that have an exception\n"
 	    "  -j JOBS   play so many seeds at a time; the default is one for each processor\n"
@@ -129,15 +146,39 @@ number(const char *what, const char *word, int low, int high)
 	return (int)n;
 }
 
+static enum layout
+read_layout(const char *word)
+{
+	enum layout layout = THREE_HOSTS;
+
+	while (layout < LAYOUTS && strcmp(word, layouts[layout]) != 0)
+		layout++;
+	if (layout == LAYOUTS) {
+		fprintf(stderr, "scenarios: there is no layout \"%s\"\n", word);
+		usage();
+	}
+	return layout;
+}
+
+static enum level
+find_level(void)
+{
+	if (options.layout != NO_BLACKOUT)
+		return BLACKOUTS;
+	return options.one_fault ? ONE_FAULT : SEVERAL_FAULTS;
+}
+
 static void
 read_options(int argc, char **argv)
 {
 	int c;
 
 	options.jobs = (int)MAX(sysconf(_SC_NPROCESSORS_ONLN), 1);
-	while ((c = getopt(argc, argv, "1d:ej:ln:o:qr:vw:x")) != -1) {
+	while ((c = getopt(argc, argv, "1b:d:ej:ln:o:qr:vw:x")) != -1) {
 		if (c == '1')
 			options.one_fault = true;
+		else if (c == 'b')
+			options.layout = read_layout(optarg);
 		else if (c == 'd')
 			options.down_after_ms = number("MS", optarg, 100, 600000);
 		else if (c == 'e')
@@ -172,13 +213,17 @@ read_options(int argc, char **argv)
 int
 search_command(const char *program, int argc, char **argv)
 {
+	static const char *const levels[] = {
+		[SEVERAL_FAULTS] = "several faults",
+		[ONE_FAULT] = "one fault",
+		[BLACKOUTS] = "a blackout",
+	};
 	_Atomic int *taken = search_shared(sizeof(*taken));
 	bool ok = true;
 	int status;
 
 	read_options(argc, argv);
-	if (!verdict_init(
-	        options.rules, options.exceptions || options.verbose > 0, options.one_fault)) {
+	if (!verdict_init(options.rules, options.exceptions || options.verbose > 0, find_level())) {
 		fprintf(stderr, "scenarios: \"%s\" names an unknown rule\n", options.rules);
 		usage();
 	}
@@ -191,6 +236,6 @@ search_command(const char *program, int argc, char **argv)
 	if (options.stop || options.runs == 1)
 		ok &= verdict_failures() == 0;
 	printf("%sok 1 - schedules with %s, from seed %d on\n1..1\n", ok ? "" : "not ",
-	    options.one_fault ? "one fault" : "several faults", options.first);
+	    levels[find_level()], options.first);
 	return !ok;
 }

@@ -164,6 +164,37 @@ describe_shutdown(FILE *f, const struct schedule *s)
 		    how->redis_after_ms, how->power_after_ms);
 }
 
+static void
+describe_blackout(FILE *f, const struct schedule *s)
+{
+	static const char *const actions[] = {
+		[LOSES_REDIS] = "loses its Redis",
+		[LOSES_SVIPD] = "loses its svipd",
+		[STOPS_SVIPD] = "stops its svipd",
+		[SHUTS_DOWN] = "shuts down",
+		[LOSES_POWER] = "loses power",
+		[BOOTS] = "boots",
+	};
+	static const char *const fates[MASTER_FATES] = {
+		[RETURNS_IN_TIME] = "returns in time",
+		[RETURNS_LATE] = "returns late",
+		[NEVER_RETURNS] = "never returns, and is given up",
+		[EMPTY_BEFORE_SVIPD] = "returns empty before its svipd",
+		[EMPTY_WITHOUT_SVIPD] = "returns empty without svipd",
+	};
+	const struct blackout *b = &s->blackout;
+
+	for (const struct blackout_step *step = b->step; step < b->step + b->n_steps; step++)
+		fprintf(f, "#   %d ms later, %c %s\n", step->after_ms, 'A' + step->host,
+		    actions[step->action]);
+	for (int h = 0; h < s->hosts && has_redis(s, h); h++)
+		fprintf(f, "#   as a survivor, %c boots at %d ms; it loads for %d ms%s\n", 'A' + h,
+		    b->boot_ms[h], start_load_ms(s, h),
+		    s->boot[h].svipd_after_load ? ", and only then starts svipd" : "");
+	fprintf(f, "#   the last master %s, at %d ms%s\n", fates[b->fate], b->return_ms,
+	    b->fate == EMPTY_BEFORE_SVIPD ? text("; svipd is %d ms late", b->svipd_late_ms) : "");
+}
+
 void
 describe_schedule(FILE *f, const struct schedule *s)
 {
@@ -191,6 +222,8 @@ describe_schedule(FILE *f, const struct schedule *s)
 		fputs("#   a second client bypasses the VIP\n", f);
 	describe_variations(f, s);
 	describe_shutdown(f, s);
+	if (s->blackout.layout != NO_BLACKOUT)
+		describe_blackout(f, s);
 	for (int h = 0; h < s->hosts; h++)
 		describe_boot(f, s, h);
 	for (int i = 0; i < s->n_events; i++) {

@@ -11,6 +11,12 @@ enum {
 
 static uint64_t state;
 
+void
+draw_restart(uint64_t seed)
+{
+	state = seed * 0x9e3779b97f4a7c15u;
+}
+
 int
 below(int n)
 {
@@ -244,7 +250,7 @@ draw_schedule(struct schedule *s, int seed, bool one_fault)
 {
 	bool is_rare;
 
-	state = (uint64_t)seed * 0x9e3779b97f4a7c15u;
+	draw_restart((uint64_t)seed);
 	*s = (struct schedule){ .seed = seed, .one_fault = one_fault };
 	draw_servers(s);
 	draw_settings(s);

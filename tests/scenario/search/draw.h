@@ -8,6 +8,8 @@
 #define ONE_OF(...)                                                                                \
 	((const int[]){ __VA_ARGS__ }[below(sizeof((int[]){ __VA_ARGS__ }) / sizeof(int))])
 
+/* Begins the stream of numbers that belongs to this seed. */
+void draw_restart(uint64_t seed);
 int below(int n);
 bool percent(int p);
 /* Each doubling within the range is about equally likely, and so is each of its two ends. */

@@ -266,18 +266,6 @@ watch_master(int m)
 }
 
 static bool
-any_is_blocked(void)
-{
-	EACH_HOST(h)
-	{
-		if (world->redis[h].running && world->redis[h].priority == 0 &&
-		    schedule->priority[h] != 0 && (ledger_lacks(h) > 0 || schedule->stops_in_turn))
-			return true;
-	}
-	return false;
-}
-
-static bool
 reaches_majority(int h)
 {
 	int sentinels = 0;
@@ -289,6 +277,29 @@ reaches_majority(int h)
 		sentinels += s->running && !fake_sentinel_blocked(s) && net_both_ways(h, i);
 	}
 	return sentinels > world->n_hosts / 2;
+}
+
+/* After a stop of all hosts, a replica may be blocked although it lacks nothing. */
+static bool
+is_last_master_away(void)
+{
+	int m = master();
+
+	return schedule->stops_in_turn &&
+	       (m == NOBODY || !world->redis[m].running || fake_redis_loading(&world->redis[m]) ||
+	           !reaches_majority(m));
+}
+
+static bool
+any_is_blocked(void)
+{
+	EACH_HOST(h)
+	{
+		if (world->redis[h].running && world->redis[h].priority == 0 &&
+		    schedule->priority[h] != 0 && (ledger_lacks(h) > 0 || is_last_master_away()))
+			return true;
+	}
+	return false;
 }
 
 /* Follows a master that has restarted, for as long as its node has no VIP. */

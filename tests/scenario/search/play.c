@@ -57,6 +57,30 @@ change_persistence(int unused)
 	}
 }
 
+void
+prepare_redis(const struct schedule *s, int h)
+{
+	struct redis *r = &world->redis[h];
+
+	persist(h, s->changed_hosts & BIT(h) ? s->former_disk : s->disk[h]);
+	/* Sentinel breaks a tie by the run id, and must do so alike in both runs. */
+	r->run_id_seed = ((unsigned)s->seed * REDIS_HOSTS + (unsigned)h) * 2 + 1;
+	r->min_replicas = s->min_replicas;
+	r->priority = r->file.priority = s->priority[h];
+	r->load_ms = s->load_ms;
+	r->estimates_offset = s->estimates_offset;
+	r->forgets_offset = s->forgets_offset;
+	r->diskless = s->diskless;
+	r->syncs_by_disk = s->syncs_by_disk;
+	if (s->syncs_by_disk) /* the save and the transfer */
+		r->transfer_ms = s->load_ms / 2;
+	r->final_save_ms = s->shutdown.final_save_ms;
+	if (s->shutdown.skips_replicas)
+		r->shutdown_timeout_s = 0;
+	r->backlog_bytes = s->backlog_bytes;
+	r->backlog_ttl_s = s->backlog_ttl_s;
+}
+
 static void
 prepare(void)
 {
@@ -64,26 +88,7 @@ prepare(void)
 		recall_moves();
 	EACH_HOST(h)
 	{
-		struct redis *r = &world->redis[h];
-
-		persist(h,
-		    schedule->changed_hosts & BIT(h) ? schedule->former_disk : schedule->disk[h]);
-		/* Sentinel breaks a tie by the run id, and must do so alike in both runs. */
-		r->run_id_seed = ((unsigned)schedule->seed * HOSTS + (unsigned)h) * 2 + 1;
-		r->min_replicas = schedule->min_replicas;
-		r->priority = r->file.priority = schedule->priority[h];
-		r->load_ms = schedule->load_ms;
-		r->estimates_offset = schedule->estimates_offset;
-		r->forgets_offset = schedule->forgets_offset;
-		r->diskless = schedule->diskless;
-		r->syncs_by_disk = schedule->syncs_by_disk;
-		if (schedule->syncs_by_disk) /* the save and the transfer */
-			r->transfer_ms = schedule->load_ms / 2;
-		r->final_save_ms = schedule->shutdown.final_save_ms;
-		if (schedule->shutdown.skips_replicas)
-			r->shutdown_timeout_s = 0;
-		r->backlog_bytes = schedule->backlog_bytes;
-		r->backlog_ttl_s = schedule->backlog_ttl_s;
+		prepare_redis(schedule, h);
 		if (schedule->unlike_from_start)
 			make_unlike(schedule, h);
 	}

@@ -6,6 +6,7 @@
  * draw.c            makes the schedule of a seed
  * draw_rare.c       aims some seeds at rare situations
  * draw_variations.c adds host names, short timeouts, a past, other crashes, boots and shutdowns
+ * *_blackout.c      draw, play and judge a stop of all hosts instead: see blackout.h
  * describe.c        prints the schedule, and writes its svipd.conf
  * events.c          begins and ends its events
  * unlike.c          makes replicas differ from their master
@@ -25,7 +26,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-#include "../scenario.h"
+#include "blackout.h"
 
 #define BIT(n) (1u << (n))
 #define EACH_HOST(h) for (int h = 0; h < world->n_hosts; h++)
@@ -156,9 +157,19 @@ struct schedule {
 	/* It applies from the start, or else after the recovery if that host has a replica then. */
 	enum unlikeness unlike[HOSTS];
 	bool unlike_from_start;
+	struct blackout blackout; /* it takes the place of the events */
 };
 
+/* Three hosts with auto-failover, and otherwise the defaults of Redis, Sentinel and svipd. */
+#define USUAL_CLUSTER                                                                              \
+	.hosts = 3, .priority = { 100, 100, 100 }, .backlog_bytes = 1 << 20,                       \
+	.backlog_ttl_s = 3600, .down_after_ms = 30000, .failover_timeout_ms = 180000,              \
+	.lease_ms = 2000, .poll_ms = 400, .heartbeat_ms = 500, .guard_ms = 60,                     \
+	.after_ms = DEFAULT_AFTER_MS, .expedite_ms = 300, .auto_failover = true,                   \
+	.hold_writes = true, .handover_on_stop = true, .consent = true
+
 void draw_schedule(struct schedule *, int seed, bool one_fault);
+void draw_blackout(struct schedule *, int seed, enum layout);
 void describe_schedule(FILE *, const struct schedule *);
 /* Returns the settings that differ from the defaults, each followed by the separator. */
 const char *describe_settings(const struct schedule *, const char *separator);
@@ -167,6 +178,8 @@ void make_unlike(const struct schedule *, int host);
 static inline bool
 has_redis(const struct schedule *s, int host)
 {
+	if (s->blackout.layout == SENTINELS_APART)
+		return host <= C;
 	return !s->witness || host != C;
 }
 
@@ -230,8 +243,8 @@ struct outcome {
 	bool evicted;       /* a master has evicted keys */
 	uint32_t hash;      /* of svipd's commands that change something */
 	/* Parts of the outage: */
-	int blocked_ms;    /* a replica was blocked that lacked writes, or had stopped in turn */
-	int stalled_ms;    /* the leader of a requested failover was stalled, or in TILT mode */
+	int blocked_ms; /* a replica was blocked that lacked writes, or the last master was away */
+	int stalled_ms; /* the leader of a requested failover was stalled, or in TILT mode */
 	int unattended_ms; /* the master ran, but its node could not have the VIP */
 };
 
@@ -263,10 +276,14 @@ void events_end_all(void);
 /* Tests whether one of these kinds was in effect on one of these hosts between the two times. */
 bool events_touched(unsigned kinds, unsigned hosts, int from, int to);
 
+/* Gives a Redis the settings that the schedule has for it. */
+void prepare_redis(const struct schedule *, int host);
 /* Plays the schedule with svipd and with Sentinel alone, and applies the rules. */
 void play_schedule(const struct schedule *);
 /* Plays it in a new world, with Sentinel alone. */
 const struct outcome *play_alone(const struct schedule *);
+/* Plays a blackout in a new world. */
+void play_blackout(const struct schedule *, bool boots_with_svipd, struct blackout_result *);
 
 /* ---- rules ---- */
 
@@ -306,11 +323,15 @@ void rule_ready_ask(const struct schedule *, int event, int host);
 void rule_ready_events(const struct schedule *, const struct outcome *);
 void rule_ready_again(const struct schedule *);
 void rule_no_harm(const struct schedule *, const struct outcome *with, const struct outcome *alone);
+/* Plays a blackout, and applies all its rules. */
+void rule_blackout(const struct schedule *);
+
+enum level { SEVERAL_FAULTS, ONE_FAULT, BLACKOUTS };
 
 /*
  * Takes names with commas between them, or NULL for all. Returns false for an unknown one.
  */
-bool verdict_init(const char *rules, bool show_exceptions, bool one_fault);
+bool verdict_init(const char *rules, bool show_exceptions, enum level);
 bool verdict_wanted(enum search_rule);
 /* Begins and ends the run of a seed. The end prints its violations. */
 void verdict_begin(const struct schedule *);

@@ -3,14 +3,6 @@
  * course. If svipd learns to prevent one, remove its story together with its exception. */
 #include "search.h"
 
-/* Three hosts with auto-failover, and otherwise the defaults of Redis, Sentinel and svipd. */
-#define USUAL_CLUSTER                                                                              \
-	.hosts = 3, .priority = { 100, 100, 100 }, .backlog_bytes = 1 << 20,                       \
-	.backlog_ttl_s = 3600, .down_after_ms = 30000, .failover_timeout_ms = 180000,              \
-	.lease_ms = 2000, .poll_ms = 400, .heartbeat_ms = 500, .guard_ms = 60,                     \
-	.after_ms = DEFAULT_AFTER_MS, .expedite_ms = 300, .auto_failover = true,                   \
-	.hold_writes = true, .handover_on_stop = true, .consent = true
-
 /*
  * All hosts lose power. A persists nothing, B has a snapshot, and C has an append-only file. With
  * at 1, B has such a file too, and nothing needs an exception.
@@ -24,7 +16,7 @@ SWEEP_BY(a_snapshot_is_preferred_to_a_newer_aof_only_with_three_kinds_of_disks, 
 		.n_events = 1,
 		.event = { { .kind = POWER_LOSS, .hosts = BIT(3) - 1, .lasts_ms = 3000 } } };
 
-	CHECK(verdict_init(NULL, false, true));
+	CHECK(verdict_init(NULL, false, ONE_FAULT));
 	verdict_begin(&s);
 	play_schedule(&s);
 	verdict_end(&s, "", true);
@@ -47,7 +39,7 @@ SWEEP_BY(a_lost_write_without_a_reply_excuses_only_the_report_of_its_own_takeove
 	static const struct schedule s = { .hosts = 3 };
 	struct outcome *o;
 
-	CHECK(verdict_init(NULL, false, false));
+	CHECK(verdict_init(NULL, false, SEVERAL_FAULTS));
 	start(.cold = true);
 	o = ledger_open(&s);
 	(void)events_play(&s, o, true);
@@ -72,7 +64,7 @@ SWEEP_BY(a_raised_auto_failover_after_excuses_only_its_own_wait, 33000, 33001, 1
 
 	start(.cold = true);
 	with.outage_ms = with.unattended_ms = at;
-	CHECK(verdict_init(NULL, false, true));
+	CHECK(verdict_init(NULL, false, ONE_FAULT));
 	verdict_begin(&s);
 	rule_no_harm(&s, &with, &alone);
 	verdict_end(&s, "", true);
@@ -115,7 +107,7 @@ SWEEP_BY(a_bypassing_write_excuses_a_stale_master_only_after_10_s_without_sentin
 	start(.cold = true);
 	o.takeover[0] = restarts[at];
 	o.takeover[0].lost = 1000;
-	CHECK(verdict_init(NULL, false, false));
+	CHECK(verdict_init(NULL, false, SEVERAL_FAULTS));
 	verdict_begin(&late_sentinels);
 	rule_restart(&late_sentinels, &o);
 	verdict_end(&late_sentinels, "", true);

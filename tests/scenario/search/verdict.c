@@ -14,6 +14,11 @@ enum {
 	                       BIT(RESTART_UNSEEN) | BIT(COPIED_FIRST) | BIT(ODD_TIMEOUT) |
 	                       LATE_MASTER_EXCEPTIONS
 };
+static const unsigned exceptions_of[] = {
+	[SEVERAL_FAULTS] = BIT(UNBLOCKABLE) - 1 - BIT(NO_EXCEPTION),
+	[ONE_FAULT] = ONE_FAULT_EXCEPTIONS,
+	[BLACKOUTS] = BIT(EXCEPTIONS) - BIT(UNBLOCKABLE),
+};
 
 /*
  * With several faults, so many of RATE_RUNS were measured to break a rule. Only a change of the
@@ -58,14 +63,15 @@ static struct findings {
 
 static unsigned wanted = BIT(SEARCH_RULES) - 1;
 static unsigned allowed; /* the exceptions of the present run */
-static bool shows_exceptions, has_one_fault;
+static bool shows_exceptions;
+static enum level level;
 
 bool
-verdict_init(const char *names, bool show_exceptions, bool one_fault)
+verdict_init(const char *names, bool show_exceptions, enum level its_level)
 {
 	totals = search_shared(sizeof(*totals));
 	shows_exceptions = show_exceptions;
-	has_one_fault = one_fault;
+	level = its_level;
 	if (names == NULL || strcmp(names, "all") == 0)
 		return true;
 	for (wanted = BIT(NEVER_TWO); *names != '\0'; names += *names == ',') {
@@ -118,7 +124,7 @@ verdict_begin(const struct schedule *s)
 		allowed = ONE_FAULT_EXCEPTIONS &
 		          ~(stops_every_svipd(s, s->event) ? 0 : BIT(VIP_UNATTENDED));
 	else
-		allowed = ~BIT(NO_EXCEPTION);
+		allowed = exceptions_of[level];
 	if (s->one_fault && !is_master_late_at_boot(s))
 		allowed &= ~LATE_MASTER_EXCEPTIONS;
 	if (s->stops_in_turn)
@@ -273,9 +279,9 @@ verdict_summary(void)
 	printf("# %d runs, of which %d broke a rule\n", totals->runs, totals->failures);
 	for (int r = 0; r < SEARCH_RULES; r++)
 		ok &= check_count("rule", rules[r].name, BIT(r), totals->broken[r],
-		    has_one_fault || r == NEVER_TWO ? 0 : limit(rules[r].rate));
+		    level != SEVERAL_FAULTS || r == NEVER_TWO ? 0 : limit(rules[r].rate));
 	for (int e = NO_EXCEPTION + 1; e < EXCEPTIONS; e++) {
-		if (!has_one_fault || ONE_FAULT_EXCEPTIONS & BIT(e))
+		if (exceptions_of[level] & BIT(e))
 			ok &= check_count("exception", exceptions[e].name, exceptions[e].rules,
 			    totals->excused[e], limit(exceptions[e].ceiling));
 	}
