@@ -47,10 +47,10 @@ could_be_promoted(int instance, const struct survey *f, const struct svip_host *
 }
 
 bool
-restart_is_emptied(int instance)
+restart_is_emptied(const struct restart_check *c)
 {
-	const struct dataset_restart *r = &slot_of(instance)->restart.data;
-	bool is_cache = redis_record_durability(&slot_of(instance)->redis) == DURABILITY_NOTHING;
+	const struct dataset_restart *r = &restart_status_of(c)->data;
+	bool is_cache = redis_record_durability(&slot_of(c->instance)->redis) == DURABILITY_NOTHING;
 
 	return !r->was_empty && (r->now.started_empty || is_cache);
 }
@@ -81,14 +81,14 @@ is_loading(const struct restart_check *c, const struct replica *a)
 }
 
 static void
-await_load(int instance, const struct replica *a)
+await_load(struct restart_check *c, const struct replica *a)
 {
-	if (!slot_of(instance)->restart.awaits_load)
+	if (!restart_status_of(c)->awaits_load)
 		log_warning(
 		    "%s: the local Redis has restarted without its data: waiting for the replica %s, which is loading and may have more",
-		    context_get()->slot[instance].name, svip_host_shown(&a->listed.host));
-	slot_of(instance)->restart.awaits_load = true;
-	master_of(instance)->restart.hopeful = clock_ms();
+		    context_get()->slot[c->instance].name, svip_host_shown(&a->listed.host));
+	restart_status_of(c)->awaits_load = true;
+	c->hopeful = clock_ms();
 }
 
 /* Returns true if a replica that Sentinel has lately heard from has not shown its data yet. */
@@ -126,15 +126,14 @@ a_replica_may_be_starting(int instance, const struct survey *f)
  * may not have reached it yet.
  */
 static bool
-a_replica_is_late(int instance, const struct survey *f)
+a_replica_is_late(const struct restart_check *c, const struct survey *f)
 {
 	for (const struct replica *a = f->answer; a < f->answer + f->n_answers; a++) {
 		if (!a->answered && facts_is_busy(f, a) &&
-		    could_be_promoted(instance, f, &a->listed.host))
+		    could_be_promoted(c->instance, f, &a->listed.host))
 			return true;
 	}
-	return (restart_is_emptied(instance) || master_of(instance)->restart.waited) &&
-	       a_replica_may_be_starting(instance, f);
+	return (restart_is_emptied(c) || c->waited) && a_replica_may_be_starting(c->instance, f);
 }
 
 /*
@@ -152,12 +151,12 @@ has_all_answers(const struct survey *f)
 }
 
 bool
-restart_is_intact(int instance)
+restart_is_intact(const struct restart_check *c)
 {
-	const struct slot *slot = slot_of(instance);
-	const struct dataset_restart *r = &slot->restart.data;
+	const struct slot *slot = slot_of(c->instance);
+	const struct dataset_restart *r = &restart_status_of(c)->data;
 
-	if (restart_is_emptied(instance))
+	if (restart_is_emptied(c))
 		return false;
 	if (r->now.aof)
 		return !r->other_aof;
@@ -171,13 +170,11 @@ restart_is_intact(int instance)
  * check must begin anew.
  */
 static void
-postpone_if_due(int instance)
+postpone_if_due(struct restart_check *c)
 {
-	struct restart_check *c = &master_of(instance)->restart;
-
 	if (clock_ms() - c->hopeful > RESTART_YOUNG_S * 1000) {
 		c->loading = false;
-		restart_enter(instance, RESTART_POSTPONED);
+		restart_enter(c, RESTART_POSTPONED);
 	}
 }
 
@@ -186,109 +183,112 @@ postpone_if_due(int instance)
  * samples from before. That is how an operator restores a backup into a cluster that is stopped.
  */
 static bool
-was_started_first(int instance, const struct replica *a)
+was_started_first(const struct restart_check *c, const struct replica *a)
 {
-	if (slot_of(instance)->restart.data.needed.replid != 0 || restart_is_emptied(instance))
+	if (restart_status_of(c)->data.needed.replid != 0 || restart_is_emptied(c))
 		return false;
 	return a->data.uptime_s >= 0 &&
-	       restart_estimate_start(&a->data) - master_of(instance)->restart.started >
-	           HEAD_START_MS;
+	       restart_estimate_start(&a->data) - c->started > HEAD_START_MS;
 }
 
 static enum dataset_verdict
-judge_by_replica(int instance, const struct replica *a)
+judge_by_replica(const struct restart_check *c, const struct replica *a)
 {
 	if (!a->answered || a->data.loading)
 		return DATASET_NO_LOSS;
-	return dataset_judge_restart(&slot_of(instance)->restart.data, &a->data);
+	return dataset_judge_restart(&restart_status_of(c)->data, &a->data);
 }
 
 static const char *
-explain_trust(int instance, const struct replica *a, enum dataset_verdict verdict)
+explain_trust(const struct restart_check *c, const struct replica *a, enum dataset_verdict verdict)
 {
 	if (verdict != DATASET_LOST)
 		return "nothing shows whose data is newer";
-	if (was_started_first(instance, a))
+	if (was_started_first(c, a))
 		return "the master was started well before that replica, as in a restore";
 	return "Sentinel could not promote that replica";
 }
 
 /* Logs that a master which is about to be trusted may overwrite newer data, if that is so. */
 static void
-warn_of_possible_loss(int instance, const struct survey *f)
+warn_of_possible_loss(const struct restart_check *c, const struct survey *f)
 {
 	for (const struct replica *a = f->answer; a < f->answer + f->n_answers; a++) {
-		enum dataset_verdict verdict = judge_by_replica(instance, a);
+		enum dataset_verdict verdict = judge_by_replica(c, a);
 
-		if (verdict == DATASET_NO_LOSS || !restart_may_be_named(instance))
+		if (verdict == DATASET_NO_LOSS || !restart_may_be_named(c->instance))
 			continue;
 		log_warning(
 		    "%s: the local Redis has restarted, and may lack writes that the replica %s has: svipd requests no failover, because %s; a replica that resynchronises loses such writes",
-		    slot_of(instance)->name, svip_host_shown(&a->listed.host),
-		    explain_trust(instance, a, verdict));
+		    slot_of(c->instance)->name, svip_host_shown(&a->listed.host),
+		    explain_trust(c, a, verdict));
 		return;
 	}
-	if (!master_of(instance)->restart.intact && restart_has_lost_majority(instance, clock_ms()))
+	if (!c->intact && restart_has_lost_majority(c->instance, clock_ms()))
 		log_warning(
 		    "%s: the local Redis has restarted, and may lack data: svipd could not compare it with its replicas, because no majority of the Sentinels answers; it serves clients again, and a replica that resynchronises loses any newer data",
-		    slot_of(instance)->name);
+		    slot_of(c->instance)->name);
+}
+
+static void
+on_survey(int instance)
+{
+	restart_compare_with_replicas(restart_of(instance));
 }
 
 void
-restart_compare_with_replicas(int instance)
+restart_compare_with_replicas(struct restart_check *c)
 {
-	struct restart_check *c = &master_of(instance)->restart;
 	const struct survey *f;
 	bool was_deferred = c->deferred;
 
-	restart_update_wait_for_sentinels(instance, clock_ms());
+	restart_update_wait_for_sentinels(c->instance, clock_ms());
 	c->deferred =
-	    slot_of(instance)->restart.awaits_sentinels || restart_awaits_majority(instance);
+	    restart_status_of(c)->awaits_sentinels || restart_awaits_majority(c->instance);
 	/* Answers from before there was a majority cannot tell whose replica has given them. */
 	if (was_deferred && !c->deferred)
-		survey_end(instance, SURVEY_RESTART);
-	f = survey_read(instance, SURVEY_RESTART, NULL, clock_ms());
+		survey_end(c->instance, SURVEY_RESTART);
+	f = survey_read(c->instance, SURVEY_RESTART, NULL, clock_ms());
 	if (f == NULL) { /* the queries have not started yet */
-		if (survey_begin(instance, SURVEY_RESTART, restart_compare_with_replicas))
+		if (survey_begin(c->instance, SURVEY_RESTART, on_survey))
 			c->since = c->hopeful = clock_ms();
 		return;
 	}
 	for (const struct replica *a = f->answer; a < f->answer + f->n_answers; a++) {
-		if (!could_be_promoted(instance, f, &a->listed.host))
+		if (!could_be_promoted(c->instance, f, &a->listed.host))
 			continue;
 		/* 1. One replica with more data replaces the master, but undoes no restore. */
-		if (judge_by_replica(instance, a) == DATASET_LOST &&
-		    !was_started_first(instance, a)) {
-			restart_distrust(instance, a);
+		if (judge_by_replica(c, a) == DATASET_LOST && !was_started_first(c, a)) {
+			restart_distrust(c, a);
 			return;
 		}
 		/* 2. A replica that is loading renews the patience of a master without its data. */
-		if (restart_is_emptied(instance) && is_loading(c, a))
-			await_load(instance, a);
+		if (restart_is_emptied(c) && is_loading(c, a))
+			await_load(c, a);
 	}
 
 	/* 3. Without a majority, the lack of a proof means nothing. */
 	if (c->deferred) {
-		postpone_if_due(instance);
+		postpone_if_due(c);
 		return;
 	}
 
 	/* 4. A late replica gets a few seconds, unless the Sentinels name another master. */
-	if (a_replica_is_late(instance, f) && clock_ms() - c->hopeful < PLAN_PATIENCE_MS &&
-	    restart_may_be_named(instance))
+	if (a_replica_is_late(c, f) && clock_ms() - c->hopeful < PLAN_PATIENCE_MS &&
+	    restart_may_be_named(c->instance))
 		return;
 
 	/* 5. Unanswered queries get COMPARE_MS, on the same condition. */
-	if (!has_all_answers(f) && restart_may_be_named(instance) &&
+	if (!has_all_answers(f) && restart_may_be_named(c->instance) &&
 	    clock_ms() - c->since <= COMPARE_MS)
 		return;
 
 	/* 6. If the Sentinels have failed together with Redis, rule 3 will apply in a moment. */
 	if (!c->intact && !has_all_answers(f) &&
-	    restart_is_majority_unconfirmed(instance, clock_ms()))
+	    restart_is_majority_unconfirmed(c->instance, clock_ms()))
 		return;
 
 	/* 7. Nothing proves a loss that a failover could prevent. */
-	warn_of_possible_loss(instance, f);
-	restart_trust(instance);
+	warn_of_possible_loss(c, f);
+	restart_trust(c);
 }

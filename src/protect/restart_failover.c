@@ -34,14 +34,13 @@ is_delayed_by_tilt(void)
 
 /* Renews c->hopeful for each reason to expect that a failover will still succeed. */
 static void
-renew_hope(int instance, svip_ms now)
+renew_hope(struct restart_check *c, svip_ms now)
 {
-	struct restart_check *c = &master_of(instance)->restart;
-	const struct slot *slot = slot_of(instance);
+	const struct slot *slot = slot_of(c->instance);
 
 	/* No attempt has failed, or a failover is under way. */
 	if (slot->trigger.failure == FAILURE_NONE || tracker_is_pending(&slot->tracker, now) ||
-	    context_may_be_replaced(instance))
+	    context_may_be_replaced(c->instance))
 		c->hopeful = now;
 	/* TILT ends by itself, so the next attempt may succeed. */
 	if (is_delayed_by_tilt()) {
@@ -49,24 +48,23 @@ renew_hope(int instance, svip_ms now)
 		c->tilted = true;
 	}
 	/* So does the wait for the run id, without which no Sentinel can be asked. */
-	if (restart_awaits_run_id(instance))
+	if (restart_awaits_run_id(c->instance))
 		c->hopeful = max_ms(now, slot->trigger.retry);
 }
 
 /* Brings the deadlines up to date, and returns true if none of them has passed. */
 static bool
-renew_and_check_deadlines(int instance, svip_ms now)
+renew_and_check_deadlines(struct restart_check *c, svip_ms now)
 {
-	struct restart_check *c = &master_of(instance)->restart;
 	svip_ms limit_ms = c->tilted ? 2 * RESTART_WAIT_MS : RESTART_WAIT_MS;
 
 	/* A pending failover is waited for beyond the limit, but no further one is. */
-	if (tracker_is_pending(&slot_of(instance)->tracker, now))
+	if (tracker_is_pending(&slot_of(c->instance)->tracker, now))
 		c->since = max_ms(c->since, now - limit_ms + TRIGGER_RETRY_MS);
 	/* A failover of Sentinel's own may have to outlast a TILT, too. */
-	if (context_may_be_replaced(instance))
+	if (context_may_be_replaced(c->instance))
 		limit_ms = 2 * RESTART_WAIT_MS;
-	renew_hope(instance, now);
+	renew_hope(c, now);
 	return now - c->since < limit_ms && now - c->hopeful < REFUSED_MS;
 }
 
@@ -83,39 +81,36 @@ on_stale_info(int instance, svip_ms asked, const struct replication_info *info,
  * Sentinels. Those may return in TILT, and a failover that late would discard more than it saves.
  */
 static bool
-is_written_after_wait(int instance, svip_ms now)
+is_written_after_wait(struct restart_check *c, svip_ms now)
 {
-	struct restart_check *c = &master_of(instance)->restart;
-
-	if (!c->waited || slot_of(instance)->protect.until != 0 ||
-	    context_may_be_replaced(instance))
+	if (!c->waited || slot_of(c->instance)->protect.until != 0 ||
+	    context_may_be_replaced(c->instance))
 		return false;
-	if (now - c->sampled >= SAMPLE_MS && sample_request_full(instance, on_stale_info) == 0)
+	if (now - c->sampled >= SAMPLE_MS && sample_request_full(c->instance, on_stale_info) == 0)
 		c->sampled = now;
 	return c->written;
 }
 
 void
-restart_await_replacement(int instance, svip_ms now)
+restart_await_replacement(struct restart_check *c, svip_ms now)
 {
 	const struct context *d = context_get();
-	const struct slot *slot = slot_of(instance);
+	const struct slot *slot = slot_of(c->instance);
 	bool is_named = slot->trigger.node == d->core.conf.self;
-	bool has_time =
-	    renew_and_check_deadlines(instance, now) && !is_written_after_wait(instance, now);
+	bool has_time = renew_and_check_deadlines(c, now) && !is_written_after_wait(c, now);
 
-	slot_of(instance)->restart.awaits_sentinels = restart_has_lost_majority(instance, now);
+	restart_status_of(c)->awaits_sentinels = restart_has_lost_majority(c->instance, now);
 
 	/* 1. Without auto-failover, nobody will replace the master. */
 	if (!permit_allows(PERMIT_AUTOMATIC)) {
-		restart_trust(instance);
+		restart_trust(c);
 		return;
 	}
 
 	/* 2. While there is time, keep the replicas from copying the master that Sentinel names. */
 	if (has_time) {
-		if (is_named || restart_awaits_run_id(instance))
-			(void)redis_server_drop_replicas(d->redis, instance);
+		if (is_named || restart_awaits_run_id(c->instance))
+			(void)redis_server_drop_replicas(d->redis, c->instance);
 		return;
 	}
 
@@ -124,8 +119,8 @@ restart_await_replacement(int instance, svip_ms now)
 		log_error(
 		    "%s: no failover has replaced the restarted Redis: it serves clients again, and the replicas will lose their newer data",
 		    slot->name);
-		move_log_restart_lost(instance, slot->restart.data.now.keys,
-		    master_of(instance)->restart.replica_keys);
+		move_log_restart_lost(
+		    c->instance, restart_status_of(c)->data.now.keys, c->replica_keys);
 	}
-	restart_trust(instance);
+	restart_trust(c);
 }

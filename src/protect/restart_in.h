@@ -11,11 +11,14 @@ enum { COMPARE_MS = 1000 }; /* limit for getting the list of replicas and their 
 
 /* ---- restart_step.c ---- */
 
-void restart_enter(int instance, enum restart_step step);
+struct restart_check *restart_of(int instance);
+/* Returns the part of a check that the other modules read. */
+struct restart_status *restart_status_of(const struct restart_check *);
+void restart_enter(struct restart_check *, enum restart_step step);
 /* Lets the local Redis serve clients. */
-void restart_trust(int instance);
+void restart_trust(struct restart_check *);
 /* Keeps clients and replicas from the local Redis, because this replica has more data. */
-void restart_distrust(int instance, const struct replica *replica);
+void restart_distrust(struct restart_check *, const struct replica *replica);
 
 /* ---- restart_sentinels.c ---- */
 
@@ -52,20 +55,20 @@ bool restart_is_majority_unconfirmed(int instance, svip_ms now);
  * Returns true if the master has loaded nothing, or only the dump of an earlier full
  * resynchronisation. It is then back before the replicas that were restarted together with it.
  */
-bool restart_is_emptied(int instance);
+bool restart_is_emptied(const struct restart_check *);
 /* Returns when a Redis has started at the earliest, from an INFO that has just been read. */
 svip_ms restart_estimate_start(const struct dataset *data);
 /*
  * Returns true if the master has provably kept its data, so that no replica needs to be asked: it
  * has loaded a complete append-only file, or a snapshot with every write that svipd has seen.
  */
-bool restart_is_intact(int instance);
+bool restart_is_intact(const struct restart_check *);
 /* Distrusts the master, trusts it, or leaves it in RESTART_COMPARING for the next call. */
-void restart_compare_with_replicas(int instance);
+void restart_compare_with_replicas(struct restart_check *);
 
 /* ---- restart_failover.c ---- */
 
 /* Leaves the master in RESTART_STALE while a failover may still come, and then trusts it. */
-void restart_await_replacement(int instance, svip_ms now);
+void restart_await_replacement(struct restart_check *, svip_ms now);
 
 #endif

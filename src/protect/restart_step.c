@@ -11,46 +11,59 @@
 #include "restart_in.h"
 #include "runtime/context.h"
 
-void
-restart_enter(int instance, enum restart_step step)
+struct restart_check *
+restart_of(int instance)
 {
 	struct restart_check *c = &master_of(instance)->restart;
 
+	c->instance = instance;
+	return c;
+}
+
+struct restart_status *
+restart_status_of(const struct restart_check *c)
+{
+	return &slot_of(c->instance)->restart;
+}
+
+void
+restart_enter(struct restart_check *c, enum restart_step step)
+{
 	if (step != RESTART_COMPARING)
-		survey_end(instance, SURVEY_RESTART);
+		survey_end(c->instance, SURVEY_RESTART);
 	c->step = step;
-	slot_of(instance)->restart.checking = step == RESTART_COMPARING;
-	slot_of(instance)->restart.withheld = slot_of(instance)->restart.awaits_load = false;
-	slot_of(instance)->restart.awaits_sentinels &= step == RESTART_POSTPONED;
-	slot_of(instance)->restart.stale = step == RESTART_STALE;
+	restart_status_of(c)->checking = step == RESTART_COMPARING;
+	restart_status_of(c)->withheld = restart_status_of(c)->awaits_load = false;
+	restart_status_of(c)->awaits_sentinels &= step == RESTART_POSTPONED;
+	restart_status_of(c)->stale = step == RESTART_STALE;
 }
 
 void
-restart_trust(int instance)
+restart_trust(struct restart_check *c)
 {
-	master_of(instance)->restart.run_id = slot_of(instance)->redis.run_id;
-	master_of(instance)->restart.loading = false;
-	restart_enter(instance, RESTART_TRUSTED);
-	redis_server_poll(context_get()->redis, instance);
+	c->run_id = slot_of(c->instance)->redis.run_id;
+	c->loading = false;
+	restart_enter(c, RESTART_TRUSTED);
+	redis_server_poll(context_get()->redis, c->instance);
 }
 
 void
-restart_distrust(int instance, const struct replica *replica)
+restart_distrust(struct restart_check *c, const struct replica *replica)
 {
-	const struct dataset *own = &slot_of(instance)->restart.data.now;
+	const struct dataset *own = &restart_status_of(c)->data.now;
 
 	log_warning(
 	    "%s: the local Redis has restarted with less data than the replica %s, or with data of unknown age (offset %llu and %llu keys, against %llu and %llu): keeping clients and replicas from it",
-	    context_get()->slot[instance].name, svip_host_shown(&replica->listed.host),
+	    context_get()->slot[c->instance].name, svip_host_shown(&replica->listed.host),
 	    (unsigned long long)own->at.offset, (unsigned long long)own->keys,
 	    (unsigned long long)replica->data.at.offset, (unsigned long long)replica->data.keys);
-	master_of(instance)->restart.since = master_of(instance)->restart.hopeful = clock_ms();
-	master_of(instance)->restart.replica_keys = replica->data.keys;
-	master_of(instance)->restart.tilted = master_of(instance)->restart.written = false;
-	slot_of(instance)->restart.data.ahead = replica->data.at.replid;
-	restart_enter(instance, RESTART_STALE);
-	(void)redis_server_drop_replicas(context_get()->redis, instance);
-	events_post(.kind = EV_GONE, .instance = instance);
+	c->since = c->hopeful = clock_ms();
+	c->replica_keys = replica->data.keys;
+	c->tilted = c->written = false;
+	restart_status_of(c)->data.ahead = replica->data.at.replid;
+	restart_enter(c, RESTART_STALE);
+	(void)redis_server_drop_replicas(context_get()->redis, c->instance);
+	events_post(.kind = EV_GONE, .instance = c->instance);
 	auto_failover_soon();
 }
 
