@@ -55,7 +55,7 @@ struct master {
 
 	/* protect */
 	struct pause pause;
-	struct restart_check restart;
+	struct restart_check restart, remote_restart;
 	struct repoint repoint;
 
 	/* history */

@@ -70,7 +70,7 @@ remote_master_open(int instance, const struct svip_host *host)
 void
 remote_master_close(int instance)
 {
-	if (!master_of(instance)->remote.open)
+	if (!master_of(instance)->remote.open || master_of(instance)->remote.is_checked)
 		return;
 	master_of(instance)->remote.open = false;
 	redis_server_remove(links, instance);

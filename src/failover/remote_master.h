@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * A connection to the master on another node, for a handover that this node conducts in place of
- * the svipd there. The connection uses this node's Redis credentials.
+ * A connection to the master on another node, for a handover or a check that this node conducts in
+ * place of the svipd there. The connection uses this node's Redis credentials.
  */
 #ifndef FAILOVER_REMOTE_MASTER_H
 #define FAILOVER_REMOTE_MASTER_H
@@ -11,6 +11,7 @@
 
 struct remote_master {
 	bool open, answered, master, may_demote;
+	bool is_checked; /* protect/restart_remote.c needs the connection, so it stays open */
 };
 
 /*

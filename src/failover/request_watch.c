@@ -247,7 +247,7 @@ hears_majority(int instance, svip_ms now)
 struct old_master {
 	bool local;          /* it is the local Redis */
 	bool answers;        /* it has just answered as a master, and is not loading */
-	bool suspect;        /* it is the local Redis, and may have lost data in a restart */
+	bool suspect;        /* it may have lost data in a restart */
 	bool peer_judges;    /* it runs on another node, whose svipd is heard and is not stopping */
 	bool hears_majority; /* this node has recent replies from a majority of the Sentinels */
 };
@@ -308,13 +308,14 @@ gather_master(int instance, svip_ms now, struct request_facts *facts)
 	struct master_view named = context_master(instance, now);
 	int node = named.node == -1 ? slot->trigger.node : named.node;
 	bool stops = named.me && d->phase != PHASE_RUNNING;
+	const struct restart_status *restart = slot_master_restart(slot, named.me);
 	struct old_master master;
 
 	if (named.count == 0 || named.epoch != request_of(instance)->epoch)
 		return;
 	master = (struct old_master){ .local = named.me,
 		.answers = has_answered_as_master(instance, now),
-		.suspect = named.me && (slot->restart.checking || slot->restart.stale),
+		.suspect = restart->checking || restart->stale,
 		.peer_judges = is_active_peer(node, now),
 		.hears_majority = hears_majority(instance, now) };
 	judge_master(&master, facts);

@@ -121,6 +121,8 @@ struct trigger_facts {
 	/* On the other nodes: */
 	struct trigger_probe host, vip; /* probes of the master's own address, and of the VIP */
 	bool master_loading;            /* the master's node says that its Redis is loading */
+	bool master_checked;   /* this node is checking its restart, in place of its own svipd */
+	bool master_restarted; /* and has found that it came back with less data than a replica */
 	/* Its Redis answers LOADING, and its svipd is gone or new, so only the peers can act. */
 	bool loads_unattended;
 	svip_ms load_unseen;    /* the last time at which this node saw no such load */

@@ -417,6 +417,9 @@ remote_fault(const struct trigger *t, const struct master_view *m, const struct 
 	bool exchanges_heartbeats = liveness_is_heard(m->core, t->node, m->now) &&
 	                            !liveness_is_deaf(m->core, t->node, m->now);
 
+	/* A master that may have lost its data must not hand that over, even at a cold start. */
+	if (f->master_checked)
+		return f->master_restarted ? TRIGGER_REDIS_RESTARTED : TRIGGER_NONE;
 	if (is_unsuspicious(t, m, f))
 		return TRIGGER_NONE;
 

@@ -25,6 +25,7 @@
 #include "poller.h"
 #include "protect/protect_watch.h"
 #include "protect/restart_check.h"
+#include "protect/restart_remote.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
 #include "runtime/context.h"
@@ -204,6 +205,20 @@ keep_watch(int instance, const struct trigger *t, svip_ms now)
 	probe(&w->vip, &d->slot[instance].conf->address[0], host.port, PROBE_MS, now);
 }
 
+/* Has the master checked if its Redis accepts connections, but no svipd has let it serve. */
+static void
+watch_restart(int instance)
+{
+	const struct suspect_probes *w = master_of(instance)->probes;
+	struct svip_host host;
+	struct svip_addr addr;
+	bool is_open = w != NULL && w->host.found.result == REACH_CONNECTED &&
+	               w->vip.found.result != REACH_CONNECTED &&
+	               master_host(instance, &host, &addr);
+
+	restart_remote_watch(instance, is_open ? &host : NULL);
+}
+
 /* ---- facts ---- */
 
 /* Adds to the facts whether the nodes could connect to the VIP as clients. */
@@ -250,6 +265,8 @@ gather(int instance, const struct master_view *m, struct trigger_facts *f)
 		.redis_withheld = slot->restart.withheld || restart_check_running(instance),
 		.redis_replica = d->slot[instance].redis.role == ROLE_REPLICA,
 		.redis_restarted = slot->restart.stale,
+		.master_checked = slot->remote_restart.checking || slot->remote_restart.stale,
+		.master_restarted = restart_remote_is_due(instance, now),
 		.track_fails = track_failing(instance, d->core.conf.self) != NULL,
 		.misconf_ms = now - r->checked <= MISCONF_VALID_MS && r->misconf_since != 0
 		                  ? r->checked - r->misconf_since
@@ -356,6 +373,7 @@ evaluate(int instance, svip_ms now)
 		redis_server_poll(context_get()->redis, instance);
 	poller_check(instance, now);
 	protect_watch_check(instance);
+	watch_restart(instance);
 	if (withdrawn != NULL)
 		failover_abandon(instance, withdrawn);
 	if (t->verdict != TRIGGER_ASK && !failover_is_remote(instance))
@@ -412,6 +430,7 @@ auto_failover_tick(void)
 		slot->trigger.kind = slot->trigger.expected = TRIGGER_NONE;
 		slot->trigger.suspect = slot->trigger.down = SVIP_NEVER;
 		unwatch(s);
+		restart_remote_stop(s);
 		protect_watch_check(s);
 		failover_abandon(s, "auto-failover was turned off");
 		if (!failover_is_remote(s))
@@ -455,5 +474,6 @@ void
 auto_failover_close(int instance)
 {
 	unwatch(instance);
+	restart_remote_stop(instance);
 	remote_master_close(instance);
 }

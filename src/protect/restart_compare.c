@@ -50,9 +50,11 @@ bool
 restart_is_emptied(const struct restart_check *c)
 {
 	const struct dataset_restart *r = &restart_status_of(c)->data;
-	bool is_cache = redis_record_durability(&slot_of(c->instance)->redis) == DURABILITY_NOTHING;
+	const struct redis_record *record =
+	    slot_master_record(slot_of(c->instance), !c->remote, c->master);
+	bool is_cache = redis_record_durability(record) == DURABILITY_NOTHING;
 
-	return !r->was_empty && (r->now.started_empty || is_cache);
+	return !r->was_empty && (r->now.started_empty || r->now.first_aof || is_cache);
 }
 
 /* Returns true if the replica is loading a dump that will not count as data. */
@@ -85,8 +87,9 @@ await_load(struct restart_check *c, const struct replica *a)
 {
 	if (!restart_status_of(c)->awaits_load)
 		log_warning(
-		    "%s: the local Redis has restarted without its data: waiting for the replica %s, which is loading and may have more",
-		    context_get()->slot[c->instance].name, svip_host_shown(&a->listed.host));
+		    "%s: %s has restarted without its data: waiting for the replica %s, which is loading and may have more",
+		    slot_of(c->instance)->name, restart_describe(c),
+		    svip_host_shown(&a->listed.host));
 	restart_status_of(c)->awaits_load = true;
 	c->hopeful = clock_ms();
 }
@@ -216,15 +219,15 @@ warn_of_possible_loss(const struct restart_check *c, const struct survey *f)
 	for (const struct replica *a = f->answer; a < f->answer + f->n_answers; a++) {
 		enum dataset_verdict verdict = judge_by_replica(c, a);
 
-		if (verdict == DATASET_NO_LOSS || !restart_may_be_named(c->instance))
+		if (verdict == DATASET_NO_LOSS || !restart_may_be_named(c))
 			continue;
 		log_warning(
-		    "%s: the local Redis has restarted, and may lack writes that the replica %s has: svipd requests no failover, because %s; a replica that resynchronises loses such writes",
-		    slot_of(c->instance)->name, svip_host_shown(&a->listed.host),
-		    explain_trust(c, a, verdict));
+		    "%s: %s has restarted, and may lack writes that the replica %s has: svipd requests no failover, because %s; a replica that resynchronises loses such writes",
+		    slot_of(c->instance)->name, restart_describe(c),
+		    svip_host_shown(&a->listed.host), explain_trust(c, a, verdict));
 		return;
 	}
-	if (!c->intact && restart_has_lost_majority(c->instance, clock_ms()))
+	if (!c->remote && !c->intact && restart_has_lost_majority(c->instance, clock_ms()))
 		log_warning(
 		    "%s: the local Redis has restarted, and may lack data: svipd could not compare it with its replicas, because no majority of the Sentinels answers; it serves clients again, and a replica that resynchronises loses any newer data",
 		    slot_of(c->instance)->name);
@@ -233,7 +236,20 @@ warn_of_possible_loss(const struct restart_check *c, const struct survey *f)
 static void
 on_survey(int instance)
 {
-	restart_compare_with_replicas(restart_of(instance));
+	bool is_local = restart_of(instance)->step == RESTART_COMPARING;
+
+	restart_compare_with_replicas(
+	    is_local ? restart_of(instance) : restart_remote_of(instance));
+}
+
+/* Records and returns whether a local master must wait for a majority of the Sentinels. */
+static bool
+update_deferral(struct restart_check *c)
+{
+	if (c->remote)
+		return false;
+	restart_update_wait_for_sentinels(c->instance, clock_ms());
+	return restart_status_of(c)->awaits_sentinels || restart_awaits_majority(c->instance);
 }
 
 void
@@ -242,9 +258,7 @@ restart_compare_with_replicas(struct restart_check *c)
 	const struct survey *f;
 	bool was_deferred = c->deferred;
 
-	restart_update_wait_for_sentinels(c->instance, clock_ms());
-	c->deferred =
-	    restart_status_of(c)->awaits_sentinels || restart_awaits_majority(c->instance);
+	c->deferred = update_deferral(c);
 	/* Answers from before there was a majority cannot tell whose replica has given them. */
 	if (was_deferred && !c->deferred)
 		survey_end(c->instance, SURVEY_RESTART);
@@ -275,16 +289,15 @@ restart_compare_with_replicas(struct restart_check *c)
 
 	/* 4. A late replica gets a few seconds, unless the Sentinels name another master. */
 	if (a_replica_is_late(c, f) && clock_ms() - c->hopeful < PLAN_PATIENCE_MS &&
-	    restart_may_be_named(c->instance))
+	    restart_may_be_named(c))
 		return;
 
 	/* 5. Unanswered queries get COMPARE_MS, on the same condition. */
-	if (!has_all_answers(f) && restart_may_be_named(c->instance) &&
-	    clock_ms() - c->since <= COMPARE_MS)
+	if (!has_all_answers(f) && restart_may_be_named(c) && clock_ms() - c->since <= COMPARE_MS)
 		return;
 
 	/* 6. If the Sentinels have failed together with Redis, rule 3 will apply in a moment. */
-	if (!c->intact && !has_all_answers(f) &&
+	if (!c->remote && !c->intact && !has_all_answers(f) &&
 	    restart_is_majority_unconfirmed(c->instance, clock_ms()))
 		return;
 

@@ -6,7 +6,6 @@
 #include "cluster/survey.h"
 #include "history/move_log.h"
 #include "os/log.h"
-#include "redis/redis_server.h"
 #include "restart_in.h"
 #include "runtime/context.h"
 #include "runtime/permit.h"
@@ -96,10 +95,11 @@ restart_await_replacement(struct restart_check *c, svip_ms now)
 {
 	const struct context *d = context_get();
 	const struct slot *slot = slot_of(c->instance);
-	bool is_named = slot->trigger.node == d->core.conf.self;
+	bool is_named = c->remote || slot->trigger.node == d->core.conf.self;
 	bool has_time = renew_and_check_deadlines(c, now) && !is_written_after_wait(c, now);
 
-	restart_status_of(c)->awaits_sentinels = restart_has_lost_majority(c->instance, now);
+	restart_status_of(c)->awaits_sentinels =
+	    !c->remote && restart_has_lost_majority(c->instance, now);
 
 	/* 1. Without auto-failover, nobody will replace the master. */
 	if (!permit_allows(PERMIT_AUTOMATIC)) {
@@ -110,17 +110,16 @@ restart_await_replacement(struct restart_check *c, svip_ms now)
 	/* 2. While there is time, keep the replicas from copying the master that Sentinel names. */
 	if (has_time) {
 		if (is_named || restart_awaits_run_id(c->instance))
-			(void)redis_server_drop_replicas(d->redis, c->instance);
+			restart_drop_replicas(c);
 		return;
 	}
 
 	/* 3. Give up. That loses data only if this Redis is still the master. */
-	if (is_named) {
+	if (is_named)
 		log_error(
 		    "%s: no failover has replaced the restarted Redis: it serves clients again, and the replicas will lose their newer data",
 		    slot->name);
-		move_log_restart_lost(
-		    c->instance, restart_status_of(c)->data.now.keys, c->replica_keys);
-	}
+	if (is_named && !c->remote)
+		move_log_restart_lost(c->instance, slot->restart.data.now.keys, c->replica_keys);
 	restart_trust(c);
 }

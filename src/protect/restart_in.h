@@ -9,15 +9,25 @@
 
 enum { COMPARE_MS = 1000 }; /* limit for getting the list of replicas and their answers */
 
+/* ---- restart_check.c ---- */
+
+/* Takes the INFO of a master that has loaded its data. Trusts it, or begins the comparison. */
+void restart_examine(struct restart_check *, const struct replication_info *);
+
 /* ---- restart_step.c ---- */
 
+/* Return the check of the local Redis, and that of a master on another host. */
 struct restart_check *restart_of(int instance);
+struct restart_check *restart_remote_of(int instance);
+/* Returns "the local Redis" or "the master", for messages. */
+const char *restart_describe(const struct restart_check *);
+void restart_drop_replicas(const struct restart_check *);
 /* Returns the part of a check that the other modules read. */
 struct restart_status *restart_status_of(const struct restart_check *);
 void restart_enter(struct restart_check *, enum restart_step step);
-/* Lets the local Redis serve clients. */
+/* Lets the master serve clients, and be copied. */
 void restart_trust(struct restart_check *);
-/* Keeps clients and replicas from the local Redis, because this replica has more data. */
+/* Keeps clients and replicas from the master, because this replica has more data. */
 void restart_distrust(struct restart_check *, const struct replica *replica);
 
 /* ---- restart_sentinels.c ---- */
@@ -31,8 +41,9 @@ bool restart_awaits_run_id(int instance);
 /*
  * Returns true if some Sentinel may report the local Redis as master, or no majority has answered
  * yet. After a boot the local Sentinel answers first, and may have missed this Redis' promotion.
+ * A master on another host is checked only because it is named.
  */
-bool restart_may_be_named(int instance);
+bool restart_may_be_named(const struct restart_check *);
 /*
  * Returns true if this node neither has the VIP nor can acquire it, for example because the network
  * comes up after svipd. Nothing is then gained by trusting the master. Consent counts only if the

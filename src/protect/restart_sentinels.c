@@ -38,12 +38,14 @@ restart_awaits_run_id(int instance)
 }
 
 bool
-restart_may_be_named(int instance)
+restart_may_be_named(const struct restart_check *c)
 {
 	const struct context *d = context_get();
-	int answered = 0;
+	int instance = c->instance, answered = 0;
 	bool me = false;
 
+	if (c->remote)
+		return true;
 	for (int k = 0; k < d->set->n_sentinels; k++) {
 		const struct view *v = &d->core.inst[instance].view[k];
 

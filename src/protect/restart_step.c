@@ -20,31 +20,61 @@ restart_of(int instance)
 	return c;
 }
 
+struct restart_check *
+restart_remote_of(int instance)
+{
+	struct restart_check *c = &master_of(instance)->remote_restart;
+
+	c->instance = instance;
+	c->remote = true;
+	return c;
+}
+
 struct restart_status *
 restart_status_of(const struct restart_check *c)
 {
-	return &slot_of(c->instance)->restart;
+	struct slot *slot = slot_of(c->instance);
+
+	return c->remote ? &slot->remote_restart : &slot->restart;
+}
+
+const char *
+restart_describe(const struct restart_check *c)
+{
+	return c->remote ? "the master, whose svipd is not heard," : "the local Redis";
+}
+
+void
+restart_drop_replicas(const struct restart_check *c)
+{
+	struct redis_server *redis = c->remote ? remote_master(c->instance) : context_get()->redis;
+
+	if (redis != NULL)
+		(void)redis_server_drop_replicas(redis, c->instance);
 }
 
 void
 restart_enter(struct restart_check *c, enum restart_step step)
 {
-	if (step != RESTART_COMPARING)
+	struct restart_status *status = restart_status_of(c);
+
+	if (c->step == RESTART_COMPARING && step != RESTART_COMPARING)
 		survey_end(c->instance, SURVEY_RESTART);
 	c->step = step;
-	restart_status_of(c)->checking = step == RESTART_COMPARING;
-	restart_status_of(c)->withheld = restart_status_of(c)->awaits_load = false;
-	restart_status_of(c)->awaits_sentinels &= step == RESTART_POSTPONED;
-	restart_status_of(c)->stale = step == RESTART_STALE;
+	status->checking = step == RESTART_COMPARING;
+	status->withheld = status->awaits_load = false;
+	status->awaits_sentinels &= step == RESTART_POSTPONED;
+	status->stale = step == RESTART_STALE;
 }
 
 void
 restart_trust(struct restart_check *c)
 {
-	c->run_id = slot_of(c->instance)->redis.run_id;
+	c->run_id = c->remote ? c->examined : slot_of(c->instance)->redis.run_id;
 	c->loading = false;
 	restart_enter(c, RESTART_TRUSTED);
-	redis_server_poll(context_get()->redis, c->instance);
+	if (!c->remote)
+		redis_server_poll(context_get()->redis, c->instance);
 }
 
 void
@@ -53,8 +83,8 @@ restart_distrust(struct restart_check *c, const struct replica *replica)
 	const struct dataset *own = &restart_status_of(c)->data.now;
 
 	log_warning(
-	    "%s: the local Redis has restarted with less data than the replica %s, or with data of unknown age (offset %llu and %llu keys, against %llu and %llu): keeping clients and replicas from it",
-	    context_get()->slot[c->instance].name, svip_host_shown(&replica->listed.host),
+	    "%s: %s has restarted with less data than the replica %s, or with data of unknown age (offset %llu and %llu keys, against %llu and %llu): keeping clients and replicas from it",
+	    slot_of(c->instance)->name, restart_describe(c), svip_host_shown(&replica->listed.host),
 	    (unsigned long long)own->at.offset, (unsigned long long)own->keys,
 	    (unsigned long long)replica->data.at.offset, (unsigned long long)replica->data.keys);
 	c->since = c->hopeful = clock_ms();
@@ -62,8 +92,9 @@ restart_distrust(struct restart_check *c, const struct replica *replica)
 	c->tilted = c->written = false;
 	restart_status_of(c)->data.ahead = replica->data.at.replid;
 	restart_enter(c, RESTART_STALE);
-	(void)redis_server_drop_replicas(context_get()->redis, c->instance);
-	events_post(.kind = EV_GONE, .instance = c->instance);
+	restart_drop_replicas(c);
+	if (!c->remote)
+		events_post(.kind = EV_GONE, .instance = c->instance);
 	auto_failover_soon();
 }
 

@@ -85,7 +85,7 @@ enum { RESTART_WAIT_MS = 30000 };
 /* Up to this uptime, a Redis has taken few writes that a failover would discard. */
 enum { RESTART_YOUNG_S = 10 };
 
-/* The last restart of the local Redis (protect/restart_check.c). */
+/* The last restart of a master that this node has checked (protect/restart_check.c). */
 struct restart_status {
 	struct dataset_restart data; /* valid while `checking` or `stale` */
 	bool checking;               /* its data is being compared with the replicas' */
@@ -260,7 +260,8 @@ struct slot {
 	struct trigger trigger;
 	struct auto_failover auto_failover;
 	struct protect protect;
-	struct restart_status restart;
+	struct restart_status restart;        /* of the local Redis */
+	struct restart_status remote_restart; /* of a master whose own svipd is not there */
 	/* Recent samples of the master's replication offset, on whichever node it runs. */
 	struct timeline timeline;
 	struct tracker tracker;
@@ -297,6 +298,13 @@ slot_master_record(const struct slot *slot, bool local, uint64_t id)
 	static const struct redis_record unknown;
 
 	return local ? &slot->redis : id == slot->remote_id ? &slot->remote : &unknown;
+}
+
+/* Returns what this node's check has found of a master: the local Redis, or another. */
+static inline const struct restart_status *
+slot_master_restart(const struct slot *slot, bool local)
+{
+	return local ? &slot->restart : &slot->remote_restart;
 }
 
 static inline bool
