@@ -16,7 +16,9 @@
 #include "history/move_log.h"
 #include "history/outage_log.h"
 #include "login_check.h"
+#include "past_share.h"
 #include "pause.h"
+#include "priority/doubt_watch.h"
 #include "priority/max_loss_watch.h"
 #include "priority/relink.h"
 #include "priority/steering.h"
@@ -79,6 +81,8 @@ struct master {
 	struct relink relink;
 	struct target_report report, peer_report[SVIP_NODES_MAX];
 	struct max_loss_watch max_loss;
+	struct doubt_watch doubt;
+	struct past_report past[SVIP_NODES_MAX];
 };
 
 struct master *master_of(int instance);

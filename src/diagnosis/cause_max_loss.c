@@ -2,9 +2,6 @@
 /*
  * Reports failovers that max-data-loss prevents, and nodes where that setting is not enforced. Must
  * blame max-data-loss for an outage only if no replica is left that Sentinel could promote.
- *
- * The default limit gets no warnings of its own. It blocks every standby that returns from a
- * reboot, and other causes already report a replica that does not catch up.
  */
 #include "cause_in.h"
 #include "status/node_report.h"
@@ -56,6 +53,28 @@ find_best(const struct cause *c, bool blocked, bool *others)
 	return best;
 }
 
+/* Names a host whose stop has caused the doubt. It may have gone down again since. */
+static const char *
+stopped_host_text(const struct cause *c)
+{
+	const struct max_loss_node *node = c->slot->max_loss.node;
+
+	for (int p = 0; p < c->set->n_nodes; p++) {
+		if (node[p].stale && !node[p].shared)
+			return text_of("svipd on %s", text_addr(&c->set->node[p]));
+	}
+	return "svipd on a host that is now away";
+}
+
+/* After a boot, no node may know whether the master has any keys. */
+static bool
+has_master_had_keys(const struct cause *c)
+{
+	uint64_t keys = timeline_keys(&c->slot->timeline);
+
+	return keys != 0 && keys != UINT64_MAX;
+}
+
 static const char *
 lack_text(const struct cause *c, int node)
 {
@@ -63,6 +82,10 @@ lack_text(const struct cause *c, int node)
 
 	if (n->everything)
 		return "is empty";
+	if (n->lacks_s == 0 && n->shared)
+		return text_of(
+		    "may lack the master's last writes, because %s was stopped while the master went on",
+		    stopped_host_text(c));
 	if (n->lacks_s == 0 && n->stale)
 		return "was stopped while the master went on, and may lack its later writes";
 	if (n->lacks_s == 0)
@@ -77,6 +100,7 @@ lack_text(const struct cause *c, int node)
 static int
 find_forbidden(const struct cause *c)
 {
+	const struct max_loss_status *status = &c->slot->max_loss;
 	bool others;
 	int best = find_best(c, true, &others),
 	    holder = core_holder(c->core, c->index, c->report->now);
@@ -91,7 +115,12 @@ find_forbidden(const struct cause *c)
 	    node_report_of(c->core, c->slot, c->index, holder, c->report->now).redis ==
 	        NODE_REDIS_MASTER)
 		return -1;
-	return c->slot->readiness.all_excluded || c->slot->readiness.no_replica ? best : -1;
+	if (!c->slot->readiness.all_excluded && !c->slot->readiness.no_replica)
+		return -1;
+	/* After a restart, nobody may have measured a lack, but the copies can still be compared. */
+	if (status->best != -1 && status->node[status->best].blocked)
+		return status->best;
+	return best;
 }
 
 bool
@@ -109,13 +138,56 @@ cause_max_loss_price(const struct cause *c)
 
 	if (best == -1 || (others && !cause_max_loss_forbids(c)))
 		return NULL;
-	n = &c->slot->max_loss.node[best];
+	n = &c->slot->max_loss.node[cause_max_loss_forbids(c) ? find_forbidden(c) : best];
 	if (n->everything)
-		return "all data";
+		return has_master_had_keys(c) ? "all data" : "any data that the master has";
 	if (n->lacks_s != 0)
 		return text_of(
 		    "the writes of at least the last %s", text_age((svip_ms)n->lacks_s * 1000));
+	if (n->shared || (n->stale && c->slot->max_loss.unranked))
+		return "any writes that the replicas lack";
 	return n->stale ? "any writes since that replica was stopped" : NULL;
+}
+
+static bool
+must_choose(const struct cause *c)
+{
+	return is_in_effect(c) && c->slot->max_loss.master_down && c->slot->max_loss.unranked;
+}
+
+const char *
+cause_max_loss_force_options(const struct cause *c)
+{
+	if (!must_choose(c))
+		return "--force";
+	return text_of("--force --to %s", text_addr(&c->set->node[c->slot->max_loss.best]));
+}
+
+/* Says what is known of each copy, because the operator must choose. */
+static const char *
+copies_text(const struct cause *c)
+{
+	const char *text = "";
+
+	for (int p = 0; p < c->set->n_nodes; p++) {
+		const struct max_loss_node *n = &c->slot->max_loss.node[p];
+
+		if (n->has_copy)
+			text = text_of("%s%s%s %s", text, text[0] != '\0' ? ", " : "",
+			    text_addr(&c->set->node[p]),
+			    dataset_describe(n->keys, n->least_offset));
+	}
+	return text;
+}
+
+const char *
+cause_max_loss_choice(const struct cause *c)
+{
+	if (!must_choose(c))
+		return NULL;
+	return text_of(
+	    "Nothing shows which replica has the most writes: %s. Name the one that has run last, for example",
+	    copies_text(c));
 }
 
 const char *
@@ -124,18 +196,32 @@ cause_max_loss_way_out(const struct cause *c)
 	return forecast_force(c, "accept the loss");
 }
 
+static const char *
+explain_ban(const struct cause *c, int best)
+{
+	if (!must_choose(c))
+		return text_of("the best replica, on %s, %s", text_addr(&c->set->node[best]),
+		    lack_text(c, best));
+	if (!c->slot->max_loss.node[best].stale)
+		return "the replicas lacked more than that, and have not caught up since";
+	return text_of(
+	    "the replicas may lack its last writes, because %s was stopped while it went on",
+	    stopped_host_text(c));
+}
+
 bool
 cause_max_loss_outage(struct cause *c)
 {
 	int best = find_forbidden(c);
 	struct master_view named = report_master(c->report, c->index);
+	const char *why;
 
 	if (best == -1 || named.count == 0)
 		return false;
+	why = explain_ban(c, best);
 	return cause_say(c,
-	    "the master of %s, %s, does not answer, and max-data-loss (%s) forbids a failover: the best replica, on %s, %s",
-	    c->conf->name, text_host(named.master), text_age(c->slot->max_loss.limit_ms),
-	    text_addr(&c->set->node[best]), lack_text(c, best));
+	    "the master of %s, %s, does not answer, and max-data-loss (%s) forbids a failover: %s",
+	    c->conf->name, text_host(named.master), text_age(c->slot->max_loss.limit_ms), why);
 }
 
 /* If the master is up and all replicas lack too much, returns the best one's node; otherwise -1. */

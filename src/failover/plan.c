@@ -132,7 +132,7 @@ plan_blames_difference(const struct plan_facts *f, const struct plan *p)
 
 	/* 1. These verdicts have explanations of their own. */
 	if (p->culprit == -1 || p->verdict == PLAN_TWICE || p->verdict == PLAN_UNLISTED ||
-	    p->verdict == PLAN_PASSES_OVER)
+	    p->verdict == PLAN_PASSES_OVER || p->verdict == PLAN_UNRANKED)
 		return false;
 	culprit = &f->replica[p->culprit];
 	/* 2. The difference is the obstacle. */
@@ -322,6 +322,9 @@ is_better(const struct plan_facts *f, const struct replica *a, const struct repl
 {
 	if (f->data_first && compare(f, a, b) != 0)
 		return compare(f, a, b) > 0;
+	/* Sentinel chooses no blocked replica by itself, and `status` names the first of equals. */
+	if (a->blocked && b->blocked)
+		return a->node < b->node;
 	if (replica_priority(a) != replica_priority(b))
 		return replica_priority(a) < replica_priority(b);
 	if (f->settled && next_rank(a).offset != next_rank(b).offset)
@@ -651,22 +654,27 @@ has_writes_to_keep(const struct plan_facts *f, const struct replica *r, bool any
 }
 
 void
-plan_require_most_writes(const struct plan_facts *f, bool any_node, struct plan *p)
+plan_require_most_writes(const struct plan_facts *f, bool can_ask, struct plan *p)
 {
-	int best = p->target;
+	int best = p->target, unranked = -1;
 
 	if (!allows_failover(p))
 		return;
 	for (int i = 0; i < f->n; i++) {
-		if (!has_writes_to_keep(f, &f->replica[i], any_node))
+		if (i == p->target || !has_writes_to_keep(f, &f->replica[i], can_ask))
 			continue;
-		if (compare(f, &f->replica[i], &f->replica[best]) > 0)
+		if (!dataset_can_rank(&f->replica[i].data, &f->replica[p->target].data))
+			unranked = i;
+		else if (compare(f, &f->replica[i], &f->replica[best]) > 0)
 			best = i;
 	}
-	if (best == p->target)
-		return;
-	p->verdict = PLAN_PASSES_OVER;
-	p->culprit = best;
+	if (best != p->target) {
+		p->verdict = PLAN_PASSES_OVER;
+		p->culprit = best;
+	} else if (unranked != -1 && can_ask) {
+		p->verdict = PLAN_UNRANKED;
+		p->culprit = unranked;
+	}
 }
 
 /* Returns the worst difference of the eligible replicas that this plan may end with. */

@@ -52,6 +52,7 @@ enum plan_verdict {
 	PLAN_TWICE,       /* Sentinel knows one replica under two names */
 	PLAN_WAIT,        /* a replica that may have more than the target is not ready yet */
 	PLAN_PASSES_OVER, /* the replica with the most writes cannot be the target */
+	PLAN_UNRANKED,    /* nothing shows whether the target or the culprit has more writes */
 };
 
 struct plan {
@@ -95,9 +96,10 @@ void plan_make_unblocking(const struct plan_facts *, bool unblock, struct plan *
 
 /*
  * Changes a verdict that allows the failover to PLAN_PASSES_OVER if another replica has more writes
- * than the target. Without `any_node`, only a replica_is_candidate() counts.
+ * than the target. Unless an operator can be asked, only a replica_is_candidate() counts. If one
+ * can, a replica that may have more changes the verdict to PLAN_UNRANKED.
  */
-void plan_require_most_writes(const struct plan_facts *, bool any_node, struct plan *);
+void plan_require_most_writes(const struct plan_facts *, bool can_ask, struct plan *);
 
 /* Returns true if the replica has answered, and is neither loading nor emptied. */
 bool plan_has_data(const struct plan_facts *, const struct replica *);

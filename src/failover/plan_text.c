@@ -112,6 +112,13 @@ passed_over_text(const struct plan_facts *f, const struct plan *p)
 	    stake_text(f, p));
 }
 
+static const char *
+copy_text(const struct replica *r)
+{
+	return text_of("%s %s", text_host(&r->listed.host),
+	    dataset_describe(r->data.keys, r->data.past.at.offset));
+}
+
 const char *
 plan_text(const struct plan_facts *f, const struct plan *p)
 {
@@ -144,6 +151,9 @@ plan_text(const struct plan_facts *f, const struct plan *p)
 		return rival_text(f, p);
 	case PLAN_PASSES_OVER:
 		return passed_over_text(f, p);
+	case PLAN_UNRANKED:
+		return text_of("nothing shows which replica has the most writes: %s, and %s",
+		    copy_text(&f->replica[p->target]), copy_text(&f->replica[p->culprit]));
 	case PLAN_NOT_TARGET:
 		return p->culprit == -1
 		           ? text_of("Sentinel knows no replica at %s", text_addr(&f->to))
@@ -191,6 +201,8 @@ plan_next(const struct plan_facts *f, const struct plan *p)
 
 	if (p->verdict == PLAN_PASSES_OVER)
 		return "to keep those writes, remove that obstacle and try again; to discard them, name the other replica with «--force --to HOST»";
+	if (p->verdict == PLAN_UNRANKED)
+		return "find out which of them has run last, or has the application's latest data, and name it with «--force --to HOST»";
 	if (p->target == -1 && f->data_first && is_any_loading(f))
 		return "try again when the replica has loaded its data; one that was loading from the dead master gives up after repl-timeout, or when you restart it";
 	if (p->verdict == PLAN_STEER && f->replica[p->target].link_expired)

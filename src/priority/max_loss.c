@@ -189,7 +189,7 @@ max_loss_adopt(
 		b->lack = *lack;
 		b->measured = now;
 	}
-	b->behind = true;
+	b->behind = b->proven = true;
 	b->limit_ms = limit_ms;
 	b->follows_since = 0;
 }
@@ -274,17 +274,6 @@ may_end_block(const struct max_loss_block *b, const struct timeline *log,
 	return dataset_contains(d, &in_sync);
 }
 
-/* Returns true if the stop of its svipd is no reason to take this Redis for stale. */
-static bool
-has_ended_doubt(
-    const struct max_loss_block *b, const struct master_view *m, const struct dataset *d)
-{
-	/* Such a replica has either kept running, or has synchronised since its start. */
-	bool was_linked = !d->master && (d->linked || d->unlinked_s != INT32_MAX);
-
-	return b->within || was_linked || is_named_master(m, d);
-}
-
 void
 max_loss_judge(struct max_loss_block *b, struct timeline *log, const struct master_view *m,
     const struct dataset *d, svip_ms limit_ms, svip_ms now)
@@ -297,23 +286,24 @@ max_loss_judge(struct max_loss_block *b, struct timeline *log, const struct mast
 
 	/* 2. End the block if its reason is gone. */
 	if (may_end_block(b, log, m, d, limit_ms, now))
-		b->behind = false;
+		b->behind = b->proven = false;
 	b->lost_to = log->lost_to;
 
 	/* 3. Begin one if the Redis lacks too much, even if one has just ended. */
 	max_loss_adopt(b, &lack, limit_ms, now);
 
-	/* 4. After an orderly stop, no sample may show what it lacks, so the doubt is enough. */
-	b->stale = b->stale && !has_ended_doubt(b, m, d);
-	if (b->stale) {
-		b->behind = true;
-		b->limit_ms = limit_ms;
-	}
-
-	/* 5. Report a lack only for a block, and only while it may exceed the limit. */
+	/* 4. Report a lack only for a block, and only while it may exceed the limit. */
 	if (b->within || !b->behind)
 		b->lack = (struct max_loss_lack){ .ms = 0 };
 
-	/* 6. A replica that is in step cannot exceed the limit soon. */
+	/* 5. A replica that is in step cannot exceed the limit soon. */
 	b->calm = d->linked && !b->behind && lack.ms <= TIMELINE_LAG_MS;
+}
+
+void
+max_loss_add_doubt(struct max_loss_block *b, svip_ms limit_ms)
+{
+	b->behind = true;
+	b->calm = false;
+	b->limit_ms = limit_ms;
 }

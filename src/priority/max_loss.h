@@ -77,13 +77,9 @@ struct max_loss_block {
 	svip_ms measured;          /* when `lack` was found */
 	bool within;               /* this node's samples show that it is within the limit */
 	bool futile;               /* the caller sets this: see max_loss_is_wait_futile() */
-	/*
-	 * Its svipd was stopped, so a master may have gone on elsewhere. Nothing shows yet that it
-	 * is that master, or has had contact with it.
-	 */
-	bool stale;
-	bool calm;       /* it follows its master, and lacks hardly anything */
-	svip_ms lost_to; /* of the samples, at the last judgement */
+	bool proven;               /* samples have shown that, and not only a doubt */
+	bool calm;                 /* it follows its master, and lacks hardly anything */
+	svip_ms lost_to;           /* of the samples, at the last judgement */
 	struct max_loss_trace trace;
 	/* Since when, and from which offset, it follows a master of which there are no samples. */
 	svip_ms follows_since;
@@ -100,6 +96,9 @@ struct position max_loss_position(
 /* Begins or ends the block, by a new INFO of the local Redis. */
 void max_loss_judge(struct max_loss_block *, struct timeline *, const struct master_view *,
     const struct dataset *, svip_ms limit_ms, svip_ms now);
+
+/* Begins or keeps the block for a doubt (doubt.h). Call it after max_loss_judge(). */
+void max_loss_add_doubt(struct max_loss_block *, svip_ms limit_ms);
 
 /* Begins the block if a peer's measurement of that INFO calls for it. It never ends one. */
 void max_loss_adopt(

@@ -13,6 +13,9 @@ struct max_loss_status {
 	bool master_down;
 	/* Since when some node has been unable to enforce max-data-loss; 0 if all nodes can. */
 	svip_ms unenforced_since;
+	/* With `master_down`: the node whose replica has the most writes, or -1. */
+	int best;
+	bool unranked; /* nothing shows that, so it is only presumed */
 	struct max_loss_node {
 		/*
 		 * Why the node could not set its Redis's replica-priority to 0, as a string
@@ -31,9 +34,13 @@ struct max_loss_status {
 		 * unknown.
 		 */
 		uint16_t lacks_s;
-		/* With `beyond`: its node was stopped, so that is a doubt and no proof. */
+		/* With `beyond`: a node was stopped, so that is a doubt and no proof. */
 		bool stale;
-		bool blocked; /* svipd has set its replica-priority to 0 */
+		bool shared; /* with `stale`: it was another node */
+		/* With `master_down`: that Redis has been compared with the others. */
+		bool has_copy;
+		uint64_t keys, least_offset; /* of that copy; the offset is 0 if unknown */
+		bool blocked;                /* svipd has set its replica-priority to 0 */
 	} node[SVIP_NODES_MAX];
 };
 

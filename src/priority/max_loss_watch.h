@@ -11,6 +11,7 @@
 
 #include <svip/heartbeat.h>
 
+#include "doubt.h"
 #include "max_loss.h"
 #include "wire/record.h"
 
@@ -48,11 +49,11 @@ bool max_loss_watch_blocks(int instance);
 /* Returns true if a block has ended while the master was down, and none has answered since. */
 bool max_loss_watch_released(int instance);
 
-/* Returns true if the next svipd process must take the local Redis for stale (stale_list.h). */
-bool max_loss_watch_is_stale(int instance);
+/* Returns what the next svipd process must know of the local Redis (stale_list.h). */
+struct doubt_note max_loss_watch_make_note(int instance);
 
-/* Continues what an earlier svipd process has stored: a block, or that the Redis may be stale. */
-void max_loss_watch_resume(int instance, bool blocked, bool stale);
+/* Continues what an earlier svipd process has stored: a block, or a note. */
+void max_loss_watch_resume(int instance, bool blocked, const struct doubt_note *);
 
 /*
  * These take a new sample_of(), and an accepted heartbeat. They return true if a block begins or

@@ -67,9 +67,10 @@ priority_store_remove(const char *name)
 }
 
 static const char *
-format(void)
+format(size_t *len)
 {
 	priority_file_format(entry, n_entries, text);
+	*len = strlen(text);
 	return text;
 }
 

@@ -1,57 +1,66 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Reads and writes FILE.stale. Must not decide whether a Redis is stale. */
+/* Keeps the list of notes, and has the control process write it. Must not decide on a doubt. */
 #include "stale_list.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "conf/conf.h"
+#include "stale_file.h"
 
-#define HEADER "# svipd 1: masters that may have gone on without this host"
-
-static char names[SVIP_INSTANCES_MAX][SVIP_NAME_MAX];
-static int n_names;
-static char text[sizeof(HEADER "\n") + sizeof(names)];
+static struct stale_entry entry[SVIP_INSTANCES_MAX];
+static int n_entries;
+static char text[STALE_FILE_MAX];
 static struct store_sync file = { .what = STORE_STALE,
 	.name = "that the local Redis may be stale" };
 
-static int
-find_name(const char *name)
+static struct stale_entry *
+find_entry(const char *name)
 {
-	for (int i = 0; i < n_names; i++) {
-		if (strcmp(names[i], name) == 0)
-			return i;
+	for (int i = 0; i < n_entries; i++) {
+		if (strcmp(entry[i].name, name) == 0)
+			return &entry[i];
 	}
-	return -1;
+	return NULL;
 }
 
-bool
-stale_list_has(const char *name)
+struct doubt_note
+stale_list_get(const char *name)
 {
-	return find_name(name) != -1;
+	const struct stale_entry *e = find_entry(name);
+
+	return e != NULL ? e->note : (struct doubt_note){ .kind = DOUBT_NONE };
+}
+
+static bool
+is_same_note(const struct doubt_note *a, const struct doubt_note *b)
+{
+	return a->kind == b->kind && a->past.knows_epoch == b->past.knows_epoch &&
+	       a->past.epoch == b->past.epoch && a->past.at.replid == b->past.at.replid &&
+	       a->past.at.offset == b->past.at.offset && a->past.empty == b->past.empty;
 }
 
 void
-stale_list_set(const char *name, bool stale)
+stale_list_set(const char *name, const struct doubt_note *note)
 {
-	int i = find_name(name);
+	struct stale_entry *e = find_entry(name);
 
-	if (stale == (i != -1) || (stale && n_names == SVIP_INSTANCES_MAX))
+	if (e == NULL ? note->kind == DOUBT_NONE || n_entries == SVIP_INSTANCES_MAX
+	              : is_same_note(&e->note, note))
 		return;
-	if (stale)
-		snprintf(names[n_names++], sizeof(names[0]), "%s", name);
-	else
-		memmove(names[i], names[--n_names], sizeof(names[0]));
+	if (e == NULL)
+		e = &entry[n_entries++];
+	snprintf(e->name, sizeof(e->name), "%s", name);
+	e->note = *note;
+	if (note->kind == DOUBT_NONE)
+		*e = entry[--n_entries];
 	file.dirty = true;
 }
 
 static const char *
-format_list(void)
+format_list(size_t *len)
 {
-	char *end = stpcpy(text, n_names > 0 ? HEADER "\n" : "");
-
-	for (int i = 0; i < n_names; i++)
-		end = stpcpy(stpcpy(end, names[i]), "\n");
+	*len = stale_file_format(entry, n_entries, text);
 	return text;
 }
 
@@ -64,22 +73,17 @@ stale_list_sync(void)
 static void
 load_list(const char *path)
 {
-	long n = conf_slurp(path, text, sizeof(text) - 1, NULL);
-	char *rest = text;
-	const char *line;
+	long len = conf_slurp(path, text, sizeof(text) - 1, NULL);
+	int n = len > 0 ? stale_file_parse(text, (size_t)len, entry) : -1;
 
-	text[n > 0 ? n : 0] = '\0';
-	if (strcmp(strsep(&rest, "\n"), HEADER) != 0) {
+	if (n == -1) {
 		log_warning(
 		    "%s: unreadable or in an unknown format: ignored, so Sentinel may promote the local Redis before it has caught up; remove the file",
 		    path);
 		return;
 	}
-	while ((line = strsep(&rest, "\n")) != NULL) {
-		if (line[0] != '\0')
-			stale_list_set(line, true);
-	}
-	file.dirty = n_names == 0;
+	n_entries = n;
+	file.dirty = n == 0;
 }
 
 void

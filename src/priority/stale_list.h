@@ -1,24 +1,19 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/*
- * The masters that may have gone on elsewhere since svipd was stopped, in FILE.stale. The local
- * Redis may lack their later writes, and after a stop of all hosts no sample shows that. The file
- * exists only while there are any. Its first line has the version, and each further line a name:
- *
- *   # svipd 1: masters that may have gone on without this host
- *   mymaster
- */
+/* The notes of a stop (doubt.h), in FILE.stale. The file exists only while there are any. */
 #ifndef PRIORITY_STALE_LIST_H
 #define PRIORITY_STALE_LIST_H
 
+#include "doubt.h"
 #include "store_sync.h"
 
 /* Loads the list, if path is not NULL. stored() is called after each attempt to write the file. */
 void stale_list_start(const char *path, void (*stored)(void));
 
-bool stale_list_has(const char *name);
+/* Returns the note about that master; all zero if there is none. */
+struct doubt_note stale_list_get(const char *name);
 
-/* Adds the name to the list in memory, or removes it. */
-void stale_list_set(const char *name, bool stale);
+/* Puts the note into the list in memory. One of the kind DOUBT_NONE removes the name. */
+void stale_list_set(const char *name, const struct doubt_note *);
 
 enum store_sync_state stale_list_sync(void);
 

@@ -22,7 +22,8 @@ struct steering {
 	bool changed; /* a change of replica-priority was logged, but not yet its end */
 	/* svipd no longer maintains a block, and has warned of that. */
 	bool warned;
-	svip_ms listed_until; /* the Sentinels may list the 0 of a block until then */
+	svip_ms listed_until;      /* the Sentinels may list the 0 of a block until then */
+	svip_ms last_sample_until; /* a stop waits for its last INFO until then; 0: none was sent */
 	struct log_limit limit;
 	/* The local Redis when this process last set priority 0. All zero: it has not. */
 	struct steering_baseline {

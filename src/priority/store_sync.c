@@ -30,6 +30,9 @@ on_stored(const struct stored *result)
 enum store_sync_state
 store_sync(struct store_sync *file)
 {
+	const char *text;
+	size_t len;
+
 	if (!file->dirty && !file->writing)
 		return STORE_SYNC_DONE;
 	if (clock_ms() < file->again)
@@ -37,7 +40,8 @@ store_sync(struct store_sync *file)
 	if (ipc_server_busy())
 		return STORE_SYNC_PENDING;
 	current = file;
-	file->writing = ipc_server_store(file->what, file->format(), on_stored);
+	text = file->format(&len);
+	file->writing = ipc_server_store(file->what, text, len, on_stored);
 	file->dirty = !file->writing;
 	return STORE_SYNC_PENDING;
 }

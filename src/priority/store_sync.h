@@ -8,10 +8,11 @@
 
 struct store_sync {
 	enum store what;
-	const char *name;            /* of the list, for the log */
-	const char *(*format)(void); /* returns the text; an empty one removes the file */
-	void (*stored)(void);        /* is called from the event loop after each attempt */
-	bool dirty;                  /* the owner sets this when the list has changed */
+	const char *name; /* of the list, for the log */
+	/* Returns the content, and its length in *len. An empty one removes the file. */
+	const char *(*format)(size_t *len);
+	void (*stored)(void); /* is called from the event loop after each attempt */
+	bool dirty;           /* the owner sets this when the list has changed */
 	bool writing;
 	svip_ms again; /* no new attempt before this time, after an error */
 	struct log_limit limit;

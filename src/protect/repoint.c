@@ -412,11 +412,10 @@ is_unblockable(const struct master_view *m)
 {
 	/* After a restart, a host name may confirm the local Redis only later. */
 	bool is_replaced = m->down && m->node != -1 && m->node != m->core->conf.self;
-	bool is_settled = m->failing == 0 && !m->overtaken;
 	bool has_started_so = slot_of(m->instance)->redis.role == ROLE_MASTER &&
 	                      !master_of(m->instance)->restart.demoted;
 
-	return is_replaced && is_settled && has_started_so && max_loss_watch_blocks(m->instance);
+	return is_replaced && !m->overtaken && has_started_so && max_loss_watch_blocks(m->instance);
 }
 
 /* The Redis keeps its data until that master returns, and Sentinel would then demote it, too. */
@@ -425,7 +424,11 @@ demote_for_block(const struct master_view *m)
 {
 	struct repoint *u = &master_of(m->instance)->repoint;
 
-	if (m->now < u->next_demotion || !may_act(m->instance) || !permit_pause_known())
+	if (!may_act(m->instance) || !permit_pause_known())
+		return;
+	/* A replica that has missed the same failover still follows this Redis, and may have more. */
+	(void)redis_server_drop_replicas(context_get()->redis, m->instance);
+	if (m->now < u->next_demotion || m->failing != 0)
 		return;
 	u->next_demotion = m->now + TURN_MS;
 	log_notice(

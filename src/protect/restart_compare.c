@@ -202,6 +202,35 @@ judge_by_replica(const struct restart_check *c, const struct replica *a)
 	return dataset_judge_restart(&restart_status_of(c)->data, &a->data);
 }
 
+/* Returns the best replica that has more data than the master, or NULL. None undoes a restore. */
+static const struct replica *
+find_replacement(const struct restart_check *c, const struct survey *f)
+{
+	const struct replica *best = NULL;
+
+	for (const struct replica *a = f->answer; a < f->answer + f->n_answers; a++) {
+		if (!could_be_promoted(c->instance, f, &a->listed.host) ||
+		    judge_by_replica(c, a) != DATASET_LOST || was_started_first(c, a))
+			continue;
+		if (best == NULL || dataset_compare(&a->data, &best->data, 0) > 0)
+			best = a;
+	}
+	return best;
+}
+
+/* Returns a replica that is loading, and whose past puts it before `best`, which may be NULL. */
+static const struct replica *
+find_better_loading(
+    const struct restart_check *c, const struct survey *f, const struct replica *best)
+{
+	for (const struct replica *a = f->answer; a < f->answer + f->n_answers; a++) {
+		if (could_be_promoted(c->instance, f, &a->listed.host) && is_loading(c, a) &&
+		    (best == NULL || dataset_compare(&a->data, &best->data, 0) > 0))
+			return a;
+	}
+	return NULL;
+}
+
 static const char *
 explain_trust(const struct restart_check *c, const struct replica *a, enum dataset_verdict verdict)
 {
@@ -255,6 +284,7 @@ update_deferral(struct restart_check *c)
 void
 restart_compare_with_replicas(struct restart_check *c)
 {
+	const struct replica *best, *loading;
 	const struct survey *f;
 	bool was_deferred = c->deferred;
 
@@ -268,17 +298,17 @@ restart_compare_with_replicas(struct restart_check *c)
 			c->since = c->hopeful = clock_ms();
 		return;
 	}
-	for (const struct replica *a = f->answer; a < f->answer + f->n_answers; a++) {
-		if (!could_be_promoted(c->instance, f, &a->listed.host))
-			continue;
-		/* 1. One replica with more data replaces the master, but undoes no restore. */
-		if (judge_by_replica(c, a) == DATASET_LOST && !was_started_first(c, a)) {
-			restart_distrust(c, a);
-			return;
-		}
-		/* 2. A replica that is loading renews the patience of a master without its data. */
-		if (restart_is_emptied(c) && is_loading(c, a))
-			await_load(c, a);
+	best = find_replacement(c, f);
+
+	/* 1. A replica that is loading, and may be the best, renews an emptied master's patience. */
+	loading = restart_is_emptied(c) ? find_better_loading(c, f, best) : NULL;
+	if (loading != NULL)
+		await_load(c, loading);
+
+	/* 2. Otherwise one replica with more data replaces the master. */
+	if (best != NULL && (loading == NULL || !restart_may_be_named(c))) {
+		restart_distrust(c, best);
+		return;
 	}
 
 	/* 3. Without a majority, the lack of a proof means nothing. */

@@ -107,10 +107,9 @@ restart_await_replacement(struct restart_check *c, svip_ms now)
 		return;
 	}
 
-	/* 2. While there is time, keep the replicas from copying the master that Sentinel names. */
+	/* 2. While there is time, keep the replicas from copying it, even if it is not named. */
 	if (has_time) {
-		if (is_named || restart_awaits_run_id(c->instance))
-			restart_drop_replicas(c);
+		restart_drop_replicas(c);
 		return;
 	}
 

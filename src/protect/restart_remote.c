@@ -117,7 +117,8 @@ restart_remote_watch(int instance, const struct svip_host *host)
 		restart_remote_stop(instance);
 		return;
 	}
-	if (host != NULL)
+	/* A new connection would restore the pings that another node's handover has suspended. */
+	if (host != NULL && !tracker_is_pending(&slot_of(instance)->tracker, m.now))
 		(void)remote_master_open(instance, host);
 
 	/* 2. Without a connection, the master may restart again, so its check begins anew. */

@@ -46,6 +46,20 @@ read_surplus(int instance, const struct member_replica *r)
 	return found;
 }
 
+/*
+ * Returns true if the replica has had a link to the master since its start. A former master that
+ * has booted as one has none, and nor has a replica that still follows that Redis.
+ */
+static bool
+has_followed_master(const struct member_list *all, const struct replication_candidate *c)
+{
+	for (const struct member_replica *r = all->replica; r < all->replica + all->n; r++) {
+		if (c->follows.id == svip_host_id(&r->row.listed.host))
+			return false;
+	}
+	return !c->never_linked && !c->master;
+}
+
 struct copies
 copies_read(int instance, const struct member_list *all)
 {
@@ -57,7 +71,7 @@ copies_read(int instance, const struct member_list *all)
 		surplus_choose(&found.surplus, &surplus);
 		if (r->down)
 			continue;
-		if (r->link != OBSTACLE_UNKNOWN || !r->row.listed.never_linked)
+		if (r->link != OBSTACLE_UNKNOWN || has_followed_master(all, &r->row.listed))
 			found.replicas = REPLICAS_KEPT_RUNNING;
 		else if (found.replicas == REPLICAS_UNCHECKED)
 			found.replicas = REPLICAS_RESTARTED;

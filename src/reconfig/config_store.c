@@ -51,7 +51,7 @@ static bool
 store(enum store what, const struct settings *set, const char *remarks, ipc_server_stored *done)
 {
 	char *text = change_text(set, remarks);
-	bool begun = text != NULL && ipc_server_store(what, text, done);
+	bool begun = text != NULL && ipc_server_store(what, text, strlen(text), done);
 
 	free(text);
 	return begun;

@@ -91,7 +91,7 @@ sentinel_id_store_tick(void)
 			    who->id, who->counts ? "counts" : "waits");
 	}
 	if (strcmp(stored, requested) != 0 || clock_ms() >= again)
-		(void)ipc_server_store(STORE_SENTINELS, requested, on_stored);
+		(void)ipc_server_store(STORE_SENTINELS, requested, strlen(requested), on_stored);
 }
 
 void

@@ -228,13 +228,12 @@ on_answer(struct ev_loop *loop, ev_io *w, int revents)
 }
 
 bool
-ipc_server_store(enum store what, const char *text, ipc_server_stored *done)
+ipc_server_store(enum store what, const char *text, size_t len, ipc_server_stored *done)
 {
-	size_t len = strlen(text);
-
 	if (ipc_server_busy() || len >= SNAPSHOT_TEXT_MAX)
 		return false;
-	memcpy(o.snapshot->store_text, text, len + 1);
+	memcpy(o.snapshot->store_text, text, len);
+	o.snapshot->store_text[len] = '\0';
 	if (!send_notification(
 	        &(struct ipc_notification){ .kind = NOTIFICATION_STORE, .what = what, .len = len }))
 		return false;

@@ -37,7 +37,7 @@ void ipc_server_status(void);
  * the control process exited, and the outcome is unknown.
  */
 typedef void ipc_server_stored(const struct stored *);
-bool ipc_server_store(enum store, const char *text, ipc_server_stored *done);
+bool ipc_server_store(enum store, const char *text, size_t len, ipc_server_stored *done);
 /* The delay before a failed ipc_server_store() is tried again. */
 enum { IPC_SERVER_AGAIN_MS = 1000 };
 bool ipc_server_busy(void);

@@ -54,6 +54,7 @@ record_id(enum record_kind kind, uint64_t id)
 		[RECORD_LACK] = 0x746f6f7374616c65u,      /* "toostale" */
 		[RECORD_CONFLICT] = 0x636f6e666c696374u,  /* "conflict" */
 		[RECORD_SNAPSHOT] = 0x736e617073686f74u,  /* "snapshot" */
+		[RECORD_PAST] = 0x6c6173747365656eu,      /* "lastseen" */
 	};
 
 	return id ^ masks[kind];
@@ -190,6 +191,20 @@ get_replica(const struct fields *f, struct record_replica *r)
 	return r->replid != 0;
 }
 
+/* The 1 keeps the heartbeat's encoder from clearing the replication id. */
+static struct fields
+put_past(const struct record_past *p)
+{
+	return (struct fields){ p->replid, 1, p->offset, p->epoch + 1 };
+}
+
+static bool
+get_past(const struct fields *f, struct record_past *p)
+{
+	*p = (struct record_past){ .epoch = f->at48 - 1, .replid = f->at24, .offset = f->at40 };
+	return f->at32 != 0 && f->at48 != 0;
+}
+
 static struct fields
 put_lack(const struct record_lack *l)
 {
@@ -265,6 +280,9 @@ record_encode(const struct record *r, uint64_t instance_id)
 	case RECORD_REPLICA:
 		f = put_replica(&r->replica);
 		break;
+	case RECORD_PAST:
+		f = put_past(&r->past);
+		break;
 	case RECORD_LACK:
 		f = put_lack(&r->lack);
 		break;
@@ -302,6 +320,8 @@ record_decode(enum record_kind kind, const struct hb_instance *in, struct record
 		return get_changes(&f, &r->changes);
 	case RECORD_REPLICA:
 		return get_replica(&f, &r->replica);
+	case RECORD_PAST:
+		return get_past(&f, &r->past);
 	case RECORD_LACK:
 		return get_lack(&f, &r->lack);
 	case RECORD_CONFLICT:

@@ -24,6 +24,7 @@ enum record_kind {
 	RECORD_CONFLICT,
 	/* What the last snapshot of the sender's master has at least, as a record_position. */
 	RECORD_SNAPSHOT,
+	RECORD_PAST,
 	RECORD_KINDS
 };
 
@@ -89,6 +90,13 @@ struct record_replica {
 	bool linked, master, loading;
 };
 
+/* What the sender knows of its Redis from before that started: see struct dataset_past. */
+struct record_past {
+	uint64_t epoch;
+	uint64_t replid; /* 0: it is unknown how far that Redis had got */
+	uint64_t offset;
+};
+
 /* The answer to a record_replica of a Redis that lacks more than max-data-loss allows. */
 struct record_lack {
 	uint64_t incarnation; /* of the svipd process that sent that record */
@@ -112,6 +120,7 @@ struct record {
 		struct record_request request;
 		struct record_changes changes;
 		struct record_replica replica;
+		struct record_past past;
 		struct record_lack lack;
 		struct record_conflict conflict;
 	};

@@ -33,6 +33,7 @@ static ev_timer tick, storing;
 static ev_io asked;
 static ipc_server_stored *store_done;
 static enum store store_what;
+static size_t store_len;
 static void (*observer)(const char *, const char *);
 
 /* ---- requests ---- */
@@ -145,7 +146,7 @@ on_store(struct ev_loop *loop, ev_timer *w, int revents)
 	const char *text = snapshot->store_text, *why = "No space left on device";
 	struct stored result = { 0 };
 
-	cannot_store = HERE->disk_full || !files_store(store_what, text, strlen(text), &why);
+	cannot_store = HERE->disk_full || !files_store(store_what, text, store_len, &why);
 	if (cannot_store) {
 		result.error = EIO;
 		snprintf(result.why, sizeof(result.why), "%s", why);
@@ -155,11 +156,12 @@ on_store(struct ev_loop *loop, ev_timer *w, int revents)
 }
 
 bool
-ipc_server_store(enum store what, const char *text, ipc_server_stored *done)
+ipc_server_store(enum store what, const char *text, size_t len, ipc_server_stored *done)
 {
 	if (ipc_server_busy())
 		return false;
-	snprintf(snapshot->store_text, sizeof(snapshot->store_text), "%s", text);
+	memcpy(snapshot->store_text, text, len);
+	store_len = len;
 	store_what = what;
 	store_done = done;
 	clock_alarm(NULL, &storing, STORE_MS);

@@ -52,8 +52,8 @@ struct blackout {
 /* What a blackout has led to. The losses count the writes from before the hosts booted. */
 struct blackout_result {
 	int last_master;
-	bool has_note; /* a survivor has a note of its stop */
-	/* What each Redis lacked when it started; -1 if it did not start. */
+	unsigned noted; /* the survivors that have a note of their stop */
+	/* What each Redis lacked when it started; -1 if it did not, or only after the outage. */
 	int lacks[HOSTS];
 	bool had_unblockable; /* when the last master was replaced, a Redis could not be blocked */
 	bool served_alone;    /* before the last master returned, or a person acted */

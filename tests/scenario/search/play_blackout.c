@@ -21,7 +21,7 @@ static bool with_svipd;
 static uint32_t last_write;    /* before the boot */
 static int64_t unblockable_at; /* when a Redis that nobody could block last ran; 0: never */
 static struct {
-	bool is_stopping, has_note;
+	bool is_stopping;
 	int64_t svipd_at; /* when its svipd is to start; 0: never */
 } hosts[HOSTS];
 
@@ -50,7 +50,7 @@ count_lack(int h)
 	return world->redis[h].data.write[0].keys == 0 ? ALL_DATA : count_missing(h, 1, last_write);
 }
 
-/* Returns the host that has just acknowledged a write of the first client, or NOBODY. */
+/* Returns the master if that has just acknowledged a write of the first client; or NOBODY. */
 static int
 find_server(void)
 {
@@ -59,7 +59,7 @@ find_server(void)
 	if (world_ms() - c->acknowledged > 3 * TICK_MS || c->link == NULL ||
 	    c->link->port != REDIS_PORT)
 		return NOBODY;
-	return c->link->end[SERVER].host;
+	return c->link->end[SERVER].host == master() ? master() : NOBODY;
 }
 
 /* ---- time ---- */
@@ -91,7 +91,7 @@ is_unblockable(int h)
 	if (!world->host[h].running || (r->master == NOBODY && fake_redis_loading(r)))
 		return true;
 	/* A block would only expose it to an empty master, which it would copy at once. */
-	return schedule->syncs_by_disk && !hosts[h].has_note;
+	return schedule->syncs_by_disk && !(result->noted & BIT(h));
 }
 
 static void
@@ -281,7 +281,8 @@ boot_all(const struct blackout *b)
 				boot_last_master(b, h);
 			else
 				boot(h, 0);
-			result->lacks[h] = has_redis(schedule, h) ? count_lack(h) : -1;
+			if (has_redis(schedule, h) && (is_last || find_server() == NOBODY))
+				result->lacks[h] = count_lack(h);
 		}
 	}
 }
@@ -332,8 +333,26 @@ static void
 accept_loss(int h)
 {
 	result->forced = true;
-	if (story_contains(svipctl_handover(h, "force"), FAILURE "*--to"))
+	result->called_best = NOBODY;
+	read_status(h);
+	if (story_contains(svipctl_handover(h, "force"), "nothing shows which replica"))
 		svipctl_handover(h, text("force to=%s", net_address(find_best_survivor())));
+}
+
+/* A Sentinel that has chosen a replica while that was loading waits for its failover-timeout. */
+static void
+outlast_failover(void)
+{
+	for (int end = elapsed() + schedule->failover_timeout_ms; elapsed() < end; take_step()) {
+		bool is_failing_over = false;
+
+		EACH_HOST(h)
+		{
+			is_failing_over |= world->sentinel[h].state != NO_FAILOVER;
+		}
+		if (!is_failing_over)
+			break;
+	}
 }
 
 static void
@@ -347,9 +366,10 @@ go_on_without_last_master(const struct blackout *b)
 	result->served_alone = is_served_within(b->return_ms + find_longest_load_ms() - elapsed());
 	if (result->served_alone || !with_svipd)
 		return;
-	result->called_best = NOBODY;
-	read_status(h);
-	accept_loss(h);
+	outlast_failover();
+	result->served_alone = is_served_within(CHOICE_AGE_MS);
+	if (!result->served_alone)
+		accept_loss(h);
 }
 
 /* ---- a run ---- */
@@ -389,9 +409,8 @@ note_disks(void)
 	last_write = world->n_writes;
 	EACH_HOST(h)
 	{
-		hosts[h].has_note = state_file(h, ".stale") != NULL;
-		result->has_note |= hosts[h].has_note && h != result->last_master;
-		result->lacks[h] = -1;
+		if (h != result->last_master && state_file(h, ".stale") != NULL)
+			result->noted |= BIT(h);
 		/* Sentinel breaks a tie by the run id, so each control run needs others. */
 		world->redis[h].run_id_seed +=
 		    2 * (unsigned)schedule->shift * world_random(1 << 20);
@@ -422,6 +441,8 @@ play_blackout(const struct schedule *s, bool boots_with_svipd, struct blackout_r
 	schedule = s;
 	result = r;
 	*r = (struct blackout_result){ .last_master = NOBODY, .called_best = NOBODY };
+	for (int h = 0; h < HOSTS; h++)
+		r->lacks[h] = -1;
 	memset(hosts, 0, sizeof(hosts));
 	unblockable_at = 0;
 	with_svipd = true;

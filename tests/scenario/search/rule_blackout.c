@@ -14,7 +14,7 @@ count_tolerated_writes(const struct schedule *s)
 static int
 find_least_lack(const struct blackout_result *r)
 {
-	int least = r->lacks[r->server];
+	int least = r->lost;
 
 	for (int h = 0; h < HOSTS; h++) {
 		if (r->lacks[h] != -1)
@@ -29,11 +29,11 @@ has_returned_with_files(const struct schedule *s)
 	return s->blackout.fate == RETURNS_IN_TIME || s->blackout.fate == RETURNS_LATE;
 }
 
-/* Returns true if the last master has come back with less than some other copy has. */
+/* A master that returns in time may be back before the other copies, as with Sentinel alone. */
 static bool
-has_returned_with_less(const struct schedule *s, const struct blackout_result *r)
+has_returned_late_with_less(const struct schedule *s, const struct blackout_result *r)
 {
-	return s->blackout.fate != NEVER_RETURNS &&
+	return s->blackout.fate != NEVER_RETURNS && s->blackout.fate != RETURNS_IN_TIME &&
 	       r->lacks[r->last_master] > find_least_lack(r) + count_tolerated_writes(s);
 }
 
@@ -42,7 +42,7 @@ check_service(const struct blackout_result *r)
 {
 	if (r->server == NOBODY)
 		verdict_broken(ENDS_WELL, NO_EXCEPTION, "nobody serves the clients in the end");
-	else if (r->forced && !r->has_note)
+	else if (r->forced && r->noted == 0)
 		verdict_broken(ENDS_WELL, r->was_blocked ? EARLIER_BLOCK : ELECTION_FAILED,
 		    "no survivor has a note, but the clients have waited for a person");
 	return r->server != NOBODY;
@@ -54,27 +54,63 @@ check_wait(const struct schedule *s, const struct blackout_result *r)
 {
 	int its_lack = r->lacks[r->last_master];
 
-	if (r->has_note && has_returned_with_files(s) && r->lost > its_lack)
+	if (r->noted != 0 && has_returned_with_files(s) && r->lost > its_lack)
 		verdict_broken(MOST_DATA, r->had_unblockable ? UNBLOCKABLE : NO_EXCEPTION,
 		    "%d writes are lost, but the last master has returned and lacked only %d",
 		    r->lost, its_lack);
+}
+
+/* Returns true if this host's Redis may have got further than svipd can learn from its note. */
+static bool
+has_outlived_note(const struct schedule *s, const struct blackout_result *r, int h)
+{
+	const struct blackout *b = &s->blackout;
+	bool has_outlived = !(r->noted & BIT(h)) || s->boot[h].svipd_after_load;
+
+	for (const struct blackout_step *step = b->step; step < b->step + b->n_steps; step++) {
+		if (step->host == h && step->action != SHUTS_DOWN)
+			has_outlived |= step->action != LOSES_REDIS && step->action != BOOTS;
+	}
+	return has_outlived;
+}
+
+/* Returns true if no offset and no note shows that another copy was better than the server's. */
+static bool
+is_choice_blind(const struct schedule *s, const struct blackout_result *r)
+{
+	int best = r->server;
+
+	for (int h = 0; h < HOSTS; h++) {
+		if (r->lacks[h] != -1 && r->lacks[h] < r->lacks[best])
+			best = h;
+	}
+	if (s->disk[best] != AOF)
+		return false;
+	return has_outlived_note(s, r, best) || has_outlived_note(s, r, r->server);
+}
+
+static enum exception
+excuse_loss(const struct schedule *s, const struct blackout_result *r)
+{
+	if (r->served_alone && !r->was_blocked)
+		return SENTINELS_CHOICE;
+	if (r->served_alone)
+		return r->had_unblockable ? UNBLOCKABLE : NO_EXCEPTION;
+	if (r->server != r->last_master && r->lost == r->lacks[r->server] && is_choice_blind(s, r))
+		return COPY_UNRANKED;
+	return s->syncs_by_disk ? COPIED_AT_ONCE : NO_EXCEPTION;
 }
 
 /* If svipd chooses in place of the last master, it must take the best copy. */
 static void
 check_choice(const struct schedule *s, const struct blackout_result *r)
 {
-	bool has_chosen = r->forced || (!r->served_alone && has_returned_with_less(s, r));
-	enum exception exception = COPY_UNRANKED;
+	bool has_chosen = r->forced || (!r->served_alone && has_returned_late_with_less(s, r));
 
-	if (!has_chosen || r->lost <= find_least_lack(r) + count_tolerated_writes(s))
-		return;
-	if (r->server == r->last_master || r->lost >= r->lacks[r->last_master])
-		exception = s->syncs_by_disk ? COPIED_AT_ONCE : NO_EXCEPTION;
-	if (r->forced)
-		exception = COPY_UNRANKED;
-	verdict_broken(MOST_DATA, exception, "%d writes are lost, but the best copy lacked only %d",
-	    r->lost, find_least_lack(r));
+	if (has_chosen && r->lost > find_least_lack(r) + count_tolerated_writes(s))
+		verdict_broken(MOST_DATA, excuse_loss(s, r),
+		    "%d writes are lost, but the best copy lacked only %d", r->lost,
+		    find_least_lack(r));
 }
 
 static void
@@ -106,10 +142,7 @@ check_harm(const struct schedule *s, const struct blackout_result *r)
 		most = MAX(most, alone.lost + alone.lost_later);
 	}
 	if (most < excess)
-		verdict_broken(NO_HARM,
-		    s->syncs_by_disk && has_returned_with_less(s, r) ? COPIED_AT_ONCE
-		    : r->server != r->last_master                    ? COPY_UNRANKED
-		                                                     : NO_EXCEPTION,
+		verdict_broken(NO_HARM, excuse_loss(s, r),
 		    "%d writes are lost, but at most %d with Sentinel alone",
 		    r->lost + r->lost_later, most);
 }

@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Decides when a stop is a reason to block the local Redis. Must never end a doubt by the facts of
+ * a note: they do not show what the master has done since. */
+#include "doubt.h"
+
+/* ---- the past ---- */
+
+static bool
+is_named_master(const struct doubt_facts *f)
+{
+	return f->data->master && f->master->majority && f->master->me;
+}
+
+/* Such a replica has either kept running, or has synchronised since its start. */
+static bool
+was_linked(const struct dataset *d)
+{
+	return !d->master && (d->linked || d->unlinked_s != INT32_MAX);
+}
+
+/*
+ * A former master may boot as a master, and a replica that has missed the same failover then links
+ * to it. So a link counts only once the Sentinels have said who the master is.
+ */
+static bool
+has_followed_master(const struct doubt_facts *f)
+{
+	return was_linked(f->data) && f->master->majority && !f->follows_other;
+}
+
+/* Without a note, only redis.conf shows whether this Redis has seen the last failover. */
+static void
+estimate_epoch(struct dataset_past *past, const struct doubt_facts *f)
+{
+	const struct master_view *m = f->master;
+	bool has_missed = f->data->master || f->follows_other;
+
+	if (past->knows_epoch || !m->majority || m->overtaken || m->me)
+		return;
+	past->knows_epoch = true;
+	past->epoch = has_missed && m->epoch > 0 ? m->epoch - 1 : m->epoch;
+}
+
+static void
+track_past(struct doubt *doubt, const struct doubt_facts *f)
+{
+	struct dataset_past *past = &doubt->note.past;
+	const struct dataset *d = f->data;
+	bool has_contact = is_named_master(f) || (d->linked && has_followed_master(f));
+
+	estimate_epoch(past, f);
+	if (d->loading)
+		return;
+	if (has_contact) {
+		doubt->had_contact = past->knows_epoch = true;
+		past->epoch = f->master->epoch;
+	}
+	/* The last host to stop has no majority any more, but its master may still take writes. */
+	if (has_contact || (past->at.replid != 0 && d->at.replid == past->at.replid)) {
+		past->at = d->at;
+		past->empty = d->keys == 0;
+	}
+}
+
+/* ---- the doubt ---- */
+
+bool
+doubt_has_met_master(const struct doubt_facts *f)
+{
+	return has_followed_master(f) || is_named_master(f);
+}
+
+static bool
+has_ended(const struct doubt_facts *f)
+{
+	return f->within || doubt_has_met_master(f);
+}
+
+bool
+doubt_may_share(const struct doubt *doubt, const struct doubt_facts *f)
+{
+	const struct master_view *m = f->master;
+
+	/* 1. A node that has seen the master has samples, which say more than a peer's note. */
+	if (!f->peer_doubts || doubt->note.kind != DOUBT_NONE || doubt->had_contact)
+		return false;
+
+	/* 2. Sentinel replaces only a master that is away. */
+	return m->majority && !m->me && !m->well && !has_ended(f);
+}
+
+void
+doubt_judge(struct doubt *doubt, const struct doubt_facts *f)
+{
+	track_past(doubt, f);
+	if (has_ended(f))
+		doubt->note.kind = DOUBT_NONE;
+
+	/* Without the guard, a block would let a master that returns empty erase this copy, too. */
+	if (doubt_may_share(doubt, f) && f->is_guarded)
+		doubt->note.kind = DOUBT_SHARED;
+
+	/* After a restart of svipd alone, the Sentinels will confirm the link in a moment. */
+	doubt->blocks =
+	    doubt->note.kind != DOUBT_NONE && (f->master->majority || !was_linked(f->data));
+}
+
+/* ---- the other copies ---- */
+
+/* A failover takes an empty replica only if there is no other, whatever its offset. */
+static int
+compare_copies(const struct dataset *a, const struct dataset *b)
+{
+	int by_keys = dataset_has_keys(a) - dataset_has_keys(b);
+
+	return by_keys != 0 ? by_keys : dataset_compare(a, b, 0);
+}
+
+int
+doubt_find_best(const struct doubt_copy *copy, int n)
+{
+	int best = -1;
+
+	for (int i = 0; i < n; i++) {
+		if (!copy[i].runs || !copy[i].reported)
+			continue;
+		if (best == -1 || compare_copies(&copy[i].data, &copy[best].data) > 0)
+			best = i;
+	}
+	return best;
+}
+
+bool
+doubt_is_surely_best(const struct doubt_copy *copy, int n, int best)
+{
+	for (int i = 0; i < n; i++) {
+		if (i != best && copy[i].runs && copy[i].reported &&
+		    !dataset_can_rank(&copy[i].data, &copy[best].data))
+			return false;
+	}
+	return true;
+}
+
+/* Of a Redis without svipd, only a greater offset shows that it has more. */
+static bool
+has_more(const struct doubt_copy *other, const struct dataset *own)
+{
+	if (other->reported)
+		return compare_copies(&other->data, own) > 0;
+	return other->data.at.offset > (own->at.offset ?: own->past.at.offset);
+}
+
+bool
+doubt_must_yield(const struct doubt_copy *copy, int n, int own, const struct master_view *m)
+{
+	const struct dataset *data = &copy[own].data;
+	bool has_rival = false;
+
+	/* 1. A master that answers is not replaced. */
+	if (!m->majority || m->well || !copy[own].runs)
+		return false;
+
+	/* 2. A copy that has missed a failover may be older than a former master's. */
+	if (!data->past.knows_epoch || data->past.epoch != m->epoch)
+		return false;
+
+	/* 3. Only the best copy yields, because Sentinel may choose among several by chance. */
+	for (int i = 0; i < n; i++) {
+		if (i == own || !copy[i].runs)
+			continue;
+		if (has_more(&copy[i], data))
+			return false;
+		has_rival |= copy[i].unblockable;
+	}
+
+	/* 4. It yields for as long as Sentinel could promote another Redis in spite of the block. */
+	return has_rival;
+}
