@@ -7,7 +7,7 @@
  * acknowledges from then on is lost. A pause has a limit: Sentinel's pings wait behind its paused
  * PUBLISH, and must not be what makes it fail over. There are two exceptions, in which the master
  * may be replaced at any time: while this node is cut off, and during a failover that svipd has
- * requested and cannot cancel.
+ * requested and cannot cancel. The pause of a cut has its limit after all if memory runs short.
  */
 #ifndef PROTECT_PROTECT_H
 #define PROTECT_PROTECT_H
@@ -47,6 +47,13 @@ struct protect_facts {
 	const struct tracker *tracker;
 };
 
+/* The memory of a paused Redis, in bytes. A limit is 0 if there is none, or if it is unknown. */
+struct protect_memory {
+	uint64_t used;
+	uint64_t evicts_at; /* its maxmemory, if its policy evicts keys */
+	uint64_t host_total, host_available;
+};
+
 /* The state for pausing and demoting one instance's local master. All zero at first. */
 struct protect {
 	/* A majority has named the local Redis at this epoch, and it has been a master since. */
@@ -75,6 +82,11 @@ struct protect {
 	svip_ms until; /* when that pause expires; 0 if writes are not paused */
 	/* When the last pause expires whose reason was not PROTECT_ALONE. */
 	svip_ms long_until;
+
+	/* During PROTECT_ALONE: */
+	svip_ms memory_asked;
+	uint64_t used_at_first; /* the memory that Redis used when this pause began; 0: unknown */
+	bool lacks_memory;      /* the commands that wait in it have brought a limit near */
 };
 
 enum protect_action {
@@ -100,6 +112,9 @@ protect_longest_ms(int32_t down_after_ms)
  * Sentinel or the local Redis.
  */
 unsigned protect_next(struct protect *, const struct master_view *, const struct protect_facts *);
+
+/* Takes a reading during PROTECT_ALONE. Returns true if that gives the pause its limit back. */
+bool protect_note_memory(struct protect *, const struct protect_memory *);
 
 const char *protect_text(enum protect_reason); /* a clause for messages */
 

@@ -7,11 +7,15 @@
 #include "failover/failover.h"
 #include "os/clock.h"
 #include "os/log.h"
+#include "os/sysctl.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
 #include "repoint.h"
 #include "runtime/context.h"
 #include "runtime/permit.h"
+
+/* Commands that have not filled the memory in the usual 20 s need 2 s for its last tenth. */
+enum { MEMORY_EVERY_MS = 1000 };
 
 static uint32_t
 stopped_sentinels(svip_ms now)
@@ -54,6 +58,32 @@ consult(int instance, struct slot *slot, const struct master_view *m)
 	return protect_next(&slot->protect, m, &facts);
 }
 
+static void
+on_memory(int instance, const struct readiness_writes *info)
+{
+	struct protect_memory m = { .used = info->used_memory,
+		.evicts_at = info->noeviction ? 0 : info->maxmemory };
+
+	sysctl_read_memory(&m.host_total, &m.host_available);
+	if (protect_note_memory(&slot_of(instance)->protect, &m))
+		log_warning(
+		    "%s: the commands that wait in the pause have nearly filled Redis' maxmemory or the host's memory: ending the pause once it has lasted %s; if the master has been replaced, later writes here are lost",
+		    slot_of(instance)->name,
+		    text_age(protect_longest_ms(slot_of(instance)->protect.down_after_ms)));
+}
+
+static void
+watch_memory(int instance, svip_ms now)
+{
+	struct protect *g = &slot_of(instance)->protect;
+
+	if (g->reason != PROTECT_ALONE || g->lacks_memory ||
+	    now - g->memory_asked < MEMORY_EVERY_MS)
+		return;
+	g->memory_asked = now;
+	(void)redis_server_read_memory(context_get()->redis, instance, on_memory);
+}
+
 void
 protect_watch_check(int instance)
 {
@@ -66,6 +96,7 @@ protect_watch_check(int instance)
 
 	if ((actions & PROTECT_PAUSE) != 0 && permit_allows(PERMIT_HOLD_WRITES)) {
 		(void)pause_for(instance, PAUSE_PROTECT, slot->protect.until - now);
+		watch_memory(instance, now);
 		if (slot->protect.reason != before && !failover_pauses(instance))
 			log_notice("%s: pausing writes: %s", d->slot[instance].name,
 			    protect_text(slot->protect.reason));

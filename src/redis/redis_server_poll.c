@@ -205,3 +205,23 @@ redis_server_info(
 	return rconn_ask(conn, RCONN_WORDS("INFO", "replication"),
 	    what == INFO_CONFIG ? on_info_for_config : on_info, (uintptr_t)told);
 }
+
+static void
+on_memory(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	const struct link *l = ((struct rkeep *)ctx)->ctx;
+	struct readiness_writes memory;
+
+	if (reply == NULL)
+		return;
+	readiness_reply_writes(reply, &memory);
+	if (memory.used_memory != 0)
+		((redis_server_memory *)(uintptr_t)tag)(l->instance, &memory);
+}
+
+int
+redis_server_read_memory(struct redis_server *set, int instance, redis_server_memory *told)
+{
+	return rconn_ask(set->link[instance].keep.conn, RCONN_WORDS("INFO", "memory"), on_memory,
+	    (uintptr_t)told);
+}

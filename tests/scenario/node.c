@@ -8,9 +8,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "os/log_sink.h"
 #include "os/script.h"
+#include "os/sysctl.h"
 #include "os/worker.h"
 
 void
@@ -67,6 +69,14 @@ log_sink_put(int priority, const char *word, const char *line, const struct log_
 {
 	world_record("svipd.%c %s: %s", 'A' + this_host, word, line);
 	return true;
+}
+
+/* The host's Redis is all that uses its memory. */
+void
+sysctl_read_memory(uint64_t *total, uint64_t *available)
+{
+	*total = (uint64_t)HERE->memory;
+	*available = (uint64_t)MAX(HERE->memory - fake_redis_memory(&world->redis[this_host]), 0);
 }
 
 /* No story outlives the machine, so nothing has to reach the disk. */
