@@ -4,6 +4,7 @@
  * blame max-data-loss for an outage only if no replica is left that Sentinel could promote.
  */
 #include "cause_in.h"
+#include "cluster/liveness.h"
 #include "status/node_report.h"
 
 /*
@@ -239,7 +240,7 @@ cause_max_loss_exceeded(struct cause *c)
 {
 	int best = find_exceeded(c);
 
-	if (best == -1 || c->conf->max_loss_default)
+	if (best == -1 || c->slot->max_loss.node[best].returning)
 		return false;
 	cause_next(c, "on each replica, " CHECK_REPLICATION);
 	return cause_say(c,
@@ -257,7 +258,7 @@ cause_max_loss_blocked(struct cause *c)
 	bool others;
 	int best = find_best(c, true, &others);
 
-	if (best == -1 || c->conf->max_loss_default || cause_max_loss_forbids(c) ||
+	if (best == -1 || c->slot->max_loss.node[best].returning || cause_max_loss_forbids(c) ||
 	    find_exceeded(c) != -1)
 		return false;
 	cause_next(c,
@@ -272,25 +273,21 @@ bool
 cause_max_loss_unenforced(struct cause *c)
 {
 	const struct max_loss_status *status = &c->slot->max_loss;
-	const struct svip_host *stranger = &c->slot->errors->stranger;
 
-	if (c->conf->max_loss_ms == 0 || c->set->n_nodes == 1)
+	/* Nobody has asked for a limit that is neither set nor in effect. */
+	if ((c->conf->max_loss_ms == 0 && !is_in_effect(c)) || c->set->n_nodes == 1)
 		return false;
 	if (!is_in_effect(c))
 		return cause_next(
 		           c, c->set->observe ? WHY_END_DRY_RUN : "set auto-failover = on") &&
 		       cause_say(c, "%s: max-data-loss is not enforced, because %s", c->conf->name,
 		           c->set->observe ? "observe is on" : "auto-failover is off");
-	if (stranger->port != 0)
-		return cause_next(
-		           c, "set replica-priority 0 on that Redis, or add its host to `nodes`") &&
-		       cause_say(c,
-		           "%s: max-data-loss is not enforced for the replica %s, which is on no node",
-		           c->conf->name, text_host(stranger));
 	if (status->unenforced_since == 0 || c->report->now - status->unenforced_since < SETTLE_MS)
 		return false;
 	for (int p = 0; p < c->set->n_nodes; p++) {
-		if (status->node[p].unable == NULL || cause_host_is_down(c->report, p))
+		/* A silent peer is a cause of its own, and so is a replica that is on no node. */
+		if (status->node[p].unable == NULL ||
+		    (p != c->core->conf.self && !liveness_is_heard(c->core, p, c->report->now)))
 			continue;
 		cause_next(c, "%s", status->node[p].unable);
 		return cause_say(c,

@@ -100,13 +100,16 @@ depends_only_on_node(const struct survey *f, const struct plan_facts *facts, str
 	       plan_obstacle(facts, &r) == OBSTACLE_NONE;
 }
 
-/* The default limit blocks every replica that catches up, so another obstacle says more. */
+/*
+ * max-data-loss blocks every replica that catches up. So while the master answers, another obstacle
+ * says more.
+ */
 static enum obstacle
 find_obstacle(const struct survey *f, const struct plan_facts *facts, struct replica r)
 {
 	enum obstacle obstacle = plan_obstacle(facts, &r);
 
-	if (!r.blocked || !f->max_loss_default)
+	if (!r.blocked || f->master_error != NULL)
 		return obstacle;
 	r.priority = r.listed.priority = 1;
 	return plan_obstacle(facts, &r) != OBSTACLE_NONE ? plan_obstacle(facts, &r) : obstacle;

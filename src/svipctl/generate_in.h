@@ -204,6 +204,9 @@ struct generate_logins {
 /* Tries a password, or none if it is empty. With LOGIN_UNKNOWN, *why is the cause (text_of()). */
 enum generate_login generate_login_try(const struct generate_tls *, const struct svip_host *master,
     const char *user, const char *password, const char **why);
+/* Returns why this login may not block a replica, and the remedy; NULL if it may, or is unknown. */
+const char *generate_login_find_config_refusal(const struct generate_tls *,
+    const struct svip_host *master, const char *user, const char *password);
 
 /* Asks each of n masters whether it requires a password, and tries the one that is given. Ends the
  * program if all that require one reject it. */

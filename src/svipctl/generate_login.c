@@ -50,6 +50,35 @@ generate_login_try(const struct generate_tls *tls, const struct svip_host *maste
 	return login;
 }
 
+/* Sends the two commands with which svipd tests the same permission. Neither changes anything. */
+const char *
+generate_login_find_config_refusal(const struct generate_tls *tls, const struct svip_host *master,
+    const char *user, const char *password)
+{
+	const char *refusal = NULL;
+	struct generate_conn c;
+
+	generate_open(&c, tls, master);
+	if (password[0] != '\0')
+		freeReplyObject(generate_auth(&c, user, password));
+	for (int i = 0; i < 2 && refusal == NULL; i++) {
+		redisReply *r =
+		    i == 0 ? generate_command(&c, "CONFIG GET replica-priority")
+		           : generate_command(&c, "CONFIG SET replica-priority permission-check");
+
+		if (generate_is_error(r, "NOPERM"))
+			refusal = text_of(
+			    "the user %s may not run CONFIG: on every Redis, give it '+config|get' '+config|set' '+config|rewrite'",
+			    user ?: "default");
+		else if (generate_is_error(r, "ERR unknown command"))
+			refusal =
+			    "CONFIG is renamed or disabled: on every Redis, restrict it with an ACL instead of rename-command";
+		freeReplyObject(r);
+	}
+	generate_close(&c);
+	return refusal;
+}
+
 static void
 ask_all(struct generate_logins *found, const struct given *g, const struct generate_tls *tls,
     const struct svip_host *master, int n, const char *password)

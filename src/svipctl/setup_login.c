@@ -41,6 +41,26 @@ try_login(const struct generate_found *f, size_t i, const char *user, const char
 	return login;
 }
 
+/* Takes a login that works. One warning is enough, because the masters are usually alike. */
+static void
+warn_of_config_refusal(
+    const struct generate_found *f, size_t i, const char *user, const char *secret)
+{
+	static bool has_warned;
+	struct svip_host host = generate_locate_master(f, i);
+	const char *refusal =
+	    has_warned ? NULL
+	               : generate_login_find_config_refusal(&f->redis_tls, &host, user, secret);
+
+	if (refusal == NULL)
+		return;
+	has_warned = true;
+	generate_complain(text_host(&host),
+	    text_of(
+	        "max-data-loss cannot be enforced for %s, so Sentinel may promote a replica that is empty or far behind, because %s",
+	        name_master(f, i), refusal));
+}
+
 /* Returns the first master whose password is still unknown, or the number of masters. */
 static size_t
 find_unknown(const struct generate_found *f)
@@ -88,6 +108,7 @@ try_on_masters(struct generate_found *f, const struct given *g, const char *own_
 			f->logins.master[i] = LOGIN_OPEN;
 		if (login != LOGIN_COMMON)
 			continue;
+		warn_of_config_refusal(f, i, g->redis_user, password);
 		f->logins.master[i] = own_file != NULL ? LOGIN_OWN : LOGIN_COMMON;
 		f->logins.own_file[i] = own_file;
 		accepted++;
@@ -126,8 +147,10 @@ setup_login_find(struct generate_found *f, const struct given *g, struct setup_f
 		generate_read_password(g->redis_password_file, password);
 	/* An ACL user needs its password even where the default user has none. */
 	for (size_t i = 0; i < f->masters.n && g->redis_user == NULL; i++) {
-		if (try_login(f, i, NULL, "") == LOGIN_OPEN)
-			f->logins.master[i] = LOGIN_OPEN;
+		if (try_login(f, i, NULL, "") != LOGIN_OPEN)
+			continue;
+		f->logins.master[i] = LOGIN_OPEN;
+		warn_of_config_refusal(f, i, NULL, "");
 	}
 	for (size_t i = find_unknown(f); i < f->masters.n; i = find_unknown(f)) {
 		const char *path = add_password(f, g, files, i, common == NULL);
