@@ -3,13 +3,20 @@
  * not decide which step comes next. */
 #include "cluster/master.h"
 #include "cluster/survey.h"
-#include "node/auto_failover.h"
 #include "node/events.h"
 #include "os/clock.h"
 #include "os/log.h"
 #include "redis/redis_server.h"
 #include "restart_in.h"
 #include "runtime/context.h"
+
+static void (*on_stale)(void);
+
+void
+restart_check_start(void (*found_stale)(void))
+{
+	on_stale = found_stale;
+}
 
 struct restart_check *
 restart_of(int instance)
@@ -91,12 +98,13 @@ restart_distrust(struct restart_check *c, const struct replica *replica)
 	c->replica_keys = replica->data.keys;
 	c->tilted = c->written = false;
 	restart_status_of(c)->data.ahead = replica->data.at.replid;
-	restart_status_of(c)->data.has_blocked = replica->data.priority_0;
+	restart_status_of(c)->data.has_blocked =
+	    replica->data.priority_0 || replica->data.priority_1;
 	restart_enter(c, RESTART_STALE);
 	restart_drop_replicas(c);
 	if (!c->remote)
 		events_post(.kind = EV_GONE, .instance = c->instance);
-	auto_failover_soon();
+	on_stale();
 }
 
 bool

@@ -56,8 +56,7 @@ failover/failover           node/notify              records the steps of a hand
 failover/failover_facts     node/movers              a handover waits for those checks, and for the new holder'"'"'s mover
 failover/request_watch      node/heartbeat_send      reports a request to the peers at once
 protect/restart_sentinels   node/events              a master that waits for the Sentinels must lose the VIP
-protect/restart_step        node/auto_failover       a master that has lost its data must be replaced at once
-protect/restart_step        node/events              and must lose the VIP at once
+protect/restart_step        node/events              a master that has lost its data must lose the VIP at once
 '
 pure=$(sed -n '/^librules_a_SOURCES/,/^$/s|.*%D%/\([^ ]*\).*|\1|p' "$src/local.mk" | tr '\n' ' ')
 
