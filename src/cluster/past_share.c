@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Sends and receives the records of past_share.h, and keeps each node's last. Must not act on them. */
+/*
+ * Sends and receives the records of past_share.h, and keeps each node's last. Must not act on them.
+ */
 #include "past_share.h"
 
 #include "master.h"

@@ -41,9 +41,10 @@ recommendation_get(const struct settings *set, enum setup_key key)
 		    .price = "writes fail with NOREPLICAS while no replica is connected" },
 		[SETUP_DISKLESS] = { 1, 1, .built_in = 1, .boolean = true,
 		    .effect =
-		        "the replicas may at once copy a master that has restarted with old data" },
+		        "the replicas may copy a master that restarts empty or with old data before svipd can prevent it, even while max-data-loss blocks them" },
 		[SETUP_DISKLESS_DELAY] = { DISKLESS_DELAY_S, INT_MAX, .built_in = DISKLESS_DELAY_S,
-		    .effect = "svipd has less time to keep the replicas from copying old data" },
+		    .effect =
+		        "svipd may be too late to keep the replicas from copying a master that restarts empty or with old data" },
 		[SETUP_IGNORE_DISK_ERRORS] = { 1, 1, .boolean = true,
 		    .effect =
 		        "a replica that cannot save aborts, and restarts with old data that Sentinel may promote",

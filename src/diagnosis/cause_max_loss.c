@@ -118,7 +118,9 @@ find_forbidden(const struct cause *c)
 		return -1;
 	if (!c->slot->readiness.all_excluded && !c->slot->readiness.no_replica)
 		return -1;
-	/* After a restart, nobody may have measured a lack, but the copies can still be compared. */
+	/*
+	 * After a restart, nobody may have measured a lack, but the copies can still be compared.
+	 */
 	if (status->best != -1 && status->node[status->best].blocked)
 		return status->best;
 	return best;
@@ -150,47 +152,6 @@ cause_max_loss_price(const struct cause *c)
 	return n->stale ? "any writes since that replica was stopped" : NULL;
 }
 
-static bool
-must_choose(const struct cause *c)
-{
-	return is_in_effect(c) && c->slot->max_loss.master_down && c->slot->max_loss.unranked;
-}
-
-const char *
-cause_max_loss_force_options(const struct cause *c)
-{
-	if (!must_choose(c))
-		return "--force";
-	return text_of("--force --to %s", text_addr(&c->set->node[c->slot->max_loss.best]));
-}
-
-/* Says what is known of each copy, because the operator must choose. */
-static const char *
-copies_text(const struct cause *c)
-{
-	const char *text = "";
-
-	for (int p = 0; p < c->set->n_nodes; p++) {
-		const struct max_loss_node *n = &c->slot->max_loss.node[p];
-
-		if (n->has_copy)
-			text = text_of("%s%s%s %s", text, text[0] != '\0' ? ", " : "",
-			    text_addr(&c->set->node[p]),
-			    dataset_describe(n->keys, n->least_offset));
-	}
-	return text;
-}
-
-const char *
-cause_max_loss_choice(const struct cause *c)
-{
-	if (!must_choose(c))
-		return NULL;
-	return text_of(
-	    "Nothing shows which replica has the most writes: %s. Name the one that has run last, for example",
-	    copies_text(c));
-}
-
 const char *
 cause_max_loss_way_out(const struct cause *c)
 {
@@ -200,7 +161,7 @@ cause_max_loss_way_out(const struct cause *c)
 static const char *
 explain_ban(const struct cause *c, int best)
 {
-	if (!must_choose(c))
+	if (!choice_is_needed(c))
 		return text_of("the best replica, on %s, %s", text_addr(&c->set->node[best]),
 		    lack_text(c, best));
 	if (!c->slot->max_loss.node[best].stale)

@@ -174,10 +174,9 @@ forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 const char *
 forecast_force(const struct cause *c, const char *lead)
 {
-	const char *choice = cause_max_loss_choice(c);
-
-	if (choice != NULL)
-		return discard_step(c, DISCARD_HANDOVER, text_of("%s. %s", lead, choice));
+	if (choice_is_needed(c))
+		return discard_step(
+		    c, DISCARD_HANDOVER, text_of("%s. %s", lead, choice_explain(c)));
 	return discard_step(
 	    c, DISCARD_HANDOVER, text_of("%s (if svipd refuses, it says how to go on)", lead));
 }

@@ -63,11 +63,8 @@ is_symptom(const struct cause *c)
 	}
 	if (c->code == CODE_REPLICA_BEHIND &&
 	    (causes_look(c->report, cause_replica_upstream, c->index, &exact) ||
+	        causes_look(c->report, cause_max_loss_blocked, c->index, &exact) ||
 	        causes_look(c->report, cause_redis_apart, c->index, &exact)))
-		return true;
-	if (c->code == CODE_MAX_DATA_LOSS_BLOCKED &&
-	    causes_look(c->report, cause_readiness_replicas, c->index, &exact) &&
-	    exact.code == CODE_REPLICA_BEHIND)
 		return true;
 	root = p.root[c->index];
 	if (c->redundancy)

@@ -173,6 +173,8 @@ doubt_must_yield(const struct doubt_copy *copy, int n, int own, const struct mas
 		has_rival |= copy[i].unblockable;
 	}
 
-	/* 4. It yields for as long as Sentinel could promote another Redis in spite of the block. */
+	/*
+	 * 4. It yields for as long as Sentinel could promote another Redis in spite of the block.
+	 */
 	return has_rival;
 }

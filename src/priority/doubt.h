@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The doubt after a stop. Samples are only in memory, so none is left when all hosts have gone down.
- * A node that stops therefore leaves a note, and blocks its Redis at the next start, because a master
- * may have gone on elsewhere. Only contact with the master ends that doubt. Pure.
+ * The doubt after a stop. Samples are only in memory, so none is left when all hosts have gone
+ * down. A node that stops therefore leaves a note, and blocks its Redis at the next start, because
+ * a master may have gone on elsewhere. Only contact with the master ends that doubt. Pure.
  *
- * A block must not leave Sentinel a worse copy than the one that it blocks. So a host without a note
- * shares a peer's doubt, and the best copy yields to a Redis that nobody blocks.
+ * A block must not leave Sentinel a worse copy than the one that it blocks. So a host without a
+ * note shares a peer's doubt, and the best copy yields to a Redis that nobody blocks.
  */
 #ifndef PRIORITY_DOUBT_H
 #define PRIORITY_DOUBT_H
@@ -57,7 +57,9 @@ struct doubt_copy {
 	struct dataset data;
 };
 
-/* Returns the reported copy that is presumed to have the most writes, the first of equals; or -1. */
+/*
+ * Returns the reported copy that is presumed to have the most writes, the first of equals; or -1.
+ */
 int doubt_find_best(const struct doubt_copy *, int n);
 
 /* Returns true if something shows that no other reported copy has more writes than this one. */

@@ -13,7 +13,9 @@
 #include "runtime/host_names.h"
 
 enum {
-	/* A node reports its Redis several times a second, unless that is in step with its master. */
+	/*
+	 * A node reports its Redis several times a second, unless that is in step with its master.
+	 */
 	REPORT_VALID_MS = 2000,
 	SETTINGS_EVERY_MS = 2000,
 	STRANGER = SVIP_NODES_MAX,

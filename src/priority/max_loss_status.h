@@ -40,7 +40,9 @@ struct max_loss_status {
 		/* With `master_down`: that Redis has been compared with the others. */
 		bool has_copy;
 		uint64_t keys, least_offset; /* of that copy; the offset is 0 if unknown */
-		/* That Redis has just started, and most are blocked until they have synchronised. */
+		/*
+		 * That Redis has just started, and most are blocked until they have synchronised.
+		 */
 		bool returning;
 		bool blocked; /* svipd has set its replica-priority to 0 */
 	} node[SVIP_NODES_MAX];

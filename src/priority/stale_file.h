@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The format of FILE.stale. Version 1 is a list of masters. Version 2 appends a NUL, its own heading,
- * and a line for each of those masters, in the same order:
+ * The format of FILE.stale. Version 1 is a list of masters. Version 2 appends a NUL, its own
+ * heading, and a line for each of those masters, in the same order:
  *
  *   # svipd 1: masters that may have gone on without this host
  *   mymaster

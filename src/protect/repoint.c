@@ -426,7 +426,9 @@ demote_for_block(const struct master_view *m)
 
 	if (!may_act(m->instance) || !permit_pause_known())
 		return;
-	/* A replica that has missed the same failover still follows this Redis, and may have more. */
+	/*
+	 * A replica that has missed the same failover still follows this Redis, and may have more.
+	 */
 	(void)redis_server_drop_replicas(context_get()->redis, m->instance);
 	if (m->now < u->next_demotion || m->failing != 0)
 		return;

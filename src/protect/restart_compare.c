@@ -300,7 +300,9 @@ restart_compare_with_replicas(struct restart_check *c)
 	}
 	best = find_replacement(c, f);
 
-	/* 1. A replica that is loading, and may be the best, renews an emptied master's patience. */
+	/*
+	 * 1. A replica that is loading, and may be the best, renews an emptied master's patience.
+	 */
 	loading = restart_is_emptied(c) ? find_better_loading(c, f, best) : NULL;
 	if (loading != NULL)
 		await_load(c, loading);

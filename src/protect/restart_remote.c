@@ -110,7 +110,7 @@ restart_remote_watch(int instance, const struct svip_host *host)
 	if (c->demoted_at != 0 && m.now - c->demoted_at < DEMOTION_MS)
 		return;
 
-	/* 1. A check begins if the local Redis is in danger, and ends if the master's svipd runs. */
+	/* A check begins if the local Redis is in danger, and ends if the master's svipd runs. */
 	r->is_checked = permit_allows(PERMIT_AUTOMATIC) && is_unattended(&m) &&
 	                (is_running(c) || (host != NULL && may_copy_master(instance)));
 	if (!r->is_checked) {
@@ -121,7 +121,7 @@ restart_remote_watch(int instance, const struct svip_host *host)
 	if (host != NULL && !tracker_is_pending(&slot_of(instance)->tracker, m.now))
 		(void)remote_master_open(instance, host);
 
-	/* 2. Without a connection, the master may restart again, so its check begins anew. */
+	/* Without a connection, the master may restart again, so its check begins anew. */
 	redis = remote_master(instance);
 	if (redis == NULL || redis_server_error(redis, instance) != NULL) {
 		if (is_running(c))
@@ -129,7 +129,7 @@ restart_remote_watch(int instance, const struct svip_host *host)
 		return;
 	}
 
-	/* 3. Pause a master that is being checked, and watch any other for a restart. */
+	/* Pause a master that is being checked, and watch any other for a restart. */
 	if (is_running(c))
 		renew_pause(c, redis, &m);
 	else if (m.now - c->sampled >= READ_MS &&

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The check of a restarted master (restart_check.h), made by a replica's node while the master's own
- * svipd is not there. A block keeps Sentinel from replacing a master that is away, so that master
- * may return at any time, and with any data.
+ * The check of a restarted master (restart_check.h), made by a replica's node while the master's
+ * own svipd is not there. A block keeps Sentinel from replacing a master that is away, so that
+ * master may return at any time, and with any data.
  *
  * The replicas must be disconnected before the master sends its data. That is in time only because
  * the master waits for repl-diskless-sync-delay.
