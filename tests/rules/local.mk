@@ -15,6 +15,7 @@ TESTS += %D%/rules
 	%D%/test_consent.c \
 	%D%/test_dataset.c \
 	%D%/test_decide.c \
+	%D%/test_doubt.c \
 	%D%/test_handover_check.c \
 	%D%/test_handover_leader.c \
 	%D%/test_handover_plan.c \

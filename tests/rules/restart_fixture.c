@@ -12,8 +12,8 @@ struct fixture fixture;
 
 /* ---- in place of the clock and of I/O ---- */
 
-void
-auto_failover_soon(void)
+static void
+ignore_stale_master(void)
 {
 }
 
@@ -119,6 +119,8 @@ restart_start_comparing(void)
 	fixture.survey.answer[0] = (struct replica){
 		.listed.host = host, .answered = true, .data.at = { OLD_LINEAGE, 900 }
 	};
+	d->redis = (struct redis_server *)&fixture; /* only the fakes get it */
+	restart_check_start(ignore_stale_master);
 	master_clear(0);
 	fixture.state = &master_of(0)->restart;
 	*fixture.state =

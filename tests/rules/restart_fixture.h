@@ -6,7 +6,6 @@
 #ifndef RULES_RESTART_FIXTURE_H
 #define RULES_RESTART_FIXTURE_H
 
-#define auto_failover_soon fake_restart_failover_soon
 #define clock_ms fake_restart_clock_ms
 #define context_may_be_replaced fake_restart_may_be_replaced
 #define events_take fake_restart_events_take

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The rules that say whether a restarted master lacks data that a replica has. */
+/* The rules that say whether a restarted master lacks data, and which of two copies has more. */
 #include "cluster/dataset.c"
 
 #include "table.h"
@@ -54,4 +54,68 @@ TABLE(dataset_judge_restart, start, dataset_judge_restart(&restart, &copy))
 	ROW(4, "it has none", USUAL, result == DATASET_LOST);
 	ROW(5, "the replica was in sync", USUAL, result == DATASET_LOST);
 	ROW(5, "it lagged", copy.at.offset--, result == DATASET_UNKNOWN);
+}
+
+static struct dataset one, other;
+
+/* Both have started from append-only files, which keep no offset, and neither has a note. */
+static void
+start_two_copies(void)
+{
+	one = other = (struct dataset){ .keys = 9, .unlinked_s = INT32_MAX };
+}
+
+static void
+load_snapshots(uint64_t offset_of_one, uint64_t offset_of_other)
+{
+	one.at = (struct position){ NEW_LINEAGE, offset_of_one };
+	other.at = (struct position){ OTHER_LINEAGE, offset_of_other };
+}
+
+/* Returns with two copies that have kept running. The first has followed its master until later. */
+static void
+diverge(uint64_t offset_of_one, uint64_t offset_of_other)
+{
+	load_snapshots(offset_of_one, offset_of_other);
+	one.unlinked_s = 5;
+	other.unlinked_s = 60;
+}
+
+static void
+note_offsets(uint64_t of_one, uint64_t of_other)
+{
+	one.past.at = (struct position){ OLD_LINEAGE, of_one };
+	other.past.at = (struct position){ OLD_LINEAGE, of_other };
+}
+
+static void
+note_epochs(uint64_t of_one, uint64_t of_other)
+{
+	one.past = (struct dataset_past){ .knows_epoch = true, .epoch = of_one };
+	other.past = (struct dataset_past){ .knows_epoch = true, .epoch = of_other };
+}
+
+TABLE(dataset_compare, start_two_copies, dataset_compare(&one, &other, OLD_LINEAGE))
+{
+	ROW(1, "its note has the greater offset", note_offsets(901, 900), result > 0);
+	ROW(1, "its note has the earlier epoch", note_epochs(6, 7), result < 0);
+	ROW(1, "its note is beyond the other's snapshot",
+	    (note_offsets(901, 0), other.at = (struct position){ OLD_LINEAGE, 900 }), result > 0);
+	ROW(1, "it has lost its files since", (note_offsets(901, 900), one.keys = 0), result < 0);
+	ROW(2, "only it has writes of the master",
+	    (load_snapshots(5, 900), one.at.replid = OLD_LINEAGE), result > 0);
+	ROW(3, "the other is empty", other.keys = 0, result > 0);
+	ROW(3, "it is empty", one.keys = 0, result < 0);
+	ROW(3, "its host was stopped, and the other has crashed", one.past.at.replid = OLD_LINEAGE,
+	    result < 0);
+	ROW(3, "only it has an offset", load_snapshots(900, 0), result > 0);
+	ROW(3, "only the other has one", load_snapshots(0, 900), result < 0);
+	ROW(4, "it has no offset", diverge(0, 900), result < 0);
+	ROW(4, "the other has none", (diverge(900, 0), one.unlinked_s = 99), result > 0);
+	ROW(4, "they share a lineage", (diverge(899, 900), one.at.replid = OTHER_LINEAGE),
+	    result < 0);
+	ROW(4, "both have loaded snapshots", load_snapshots(901, 900), result > 0);
+	ROW(4, "only the other has", (load_snapshots(901, 900), one.unlinked_s = 5), result == 0);
+	ROW(4, "only it has", (load_snapshots(901, 900), other.unlinked_s = 5), result == 0);
+	ROW(4, "it has followed its master until later", diverge(5, 900), result > 0);
 }

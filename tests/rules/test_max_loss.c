@@ -82,14 +82,6 @@ follow_unsampled_master(void)
 }
 
 static void
-return_unmeasured(void)
-{
-	timeline = (struct timeline){ 0 };
-	block = (struct max_loss_block){ .stale = true };
-	data.unlinked_s = INT32_MAX;
-}
-
-static void
 catch_up(void)
 {
 	data.linked = true;
@@ -106,17 +98,14 @@ TABLE(max_loss_judge, start,
 	ROW(3, "it lacks too much", (block.behind = false, fall_behind()), result);
 	ROW(3, "it does so even without the discarded writes",
 	    (fall_behind(), timeline.lost_from = NOW - 1000, timeline.lost_to = NOW), result);
-	ROW(4, "it was stopped, and has had no link since", return_unmeasured(), result);
-	ROW(4, "it has had one", (return_unmeasured(), data.unlinked_s = 3), !result);
-	ROW(4, "it was not stopped", (return_unmeasured(), block.stale = false), !result);
-	ROW(5, "it is within the limit", USUAL, result && block.lack.ms == 0);
-	ROW(5, "it is beyond the limit", fall_behind(), result && block.lack.ms > LIMIT_MS);
-	ROW(5, "the block ends without a measurement", follow_unsampled_master(),
+	ROW(4, "it is within the limit", USUAL, result && block.lack.ms == 0);
+	ROW(4, "it is beyond the limit", fall_behind(), result && block.lack.ms > LIMIT_MS);
+	ROW(4, "the block ends without a measurement", follow_unsampled_master(),
 	    !result && !block.within && block.lack.ms == 0);
-	ROW(6, "it is in step", catch_up(), block.calm);
-	ROW(6, "its link has just broken", (catch_up(), data.linked = false), !block.calm);
-	ROW(6, "it lags within the limit", (data.linked = true, block.behind = false),
+	ROW(5, "it is in step", catch_up(), block.calm);
+	ROW(5, "its link has just broken", (catch_up(), data.linked = false), !block.calm);
+	ROW(5, "it lags within the limit", (data.linked = true, block.behind = false),
 	    !result && !block.calm);
-	ROW(6, "it is blocked, and cannot be measured",
+	ROW(5, "it is blocked, and cannot be measured",
 	    (timeline = (struct timeline){ 0 }, data.linked = true), result && !block.calm);
 }

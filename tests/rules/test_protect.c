@@ -167,6 +167,8 @@ TABLE(protect_next, start, protect_next(&state, view_of(&core, pings, NOW), &fac
 	ROW(3, "it is starting, and is still named", suspect_starting_redis(), state.since < NOW);
 	ROW(3, "it is starting, and is not connected yet",
 	    (suspect_starting_redis(), facts.connected = false), state.since == NOW);
+	ROW(3, "a cut has ended, in which memory was short", state.lacks_memory = true,
+	    !state.lacks_memory);
 	ROW(4, "the connection is lost",
 	    (name_other_master(), set_pause(0, 1000), facts.connected = false),
 	    result == 0 && state.sent == 0);

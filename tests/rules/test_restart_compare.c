@@ -23,6 +23,22 @@ restore_backup(svip_ms head_start_ms)
 	fixture.state->started = restart_estimate_start(&answer->data) - head_start_ms;
 }
 
+/* The first replica has data. By its note, a second one has reached this offset. */
+static void
+add_loading_replica(uint64_t offset)
+{
+	static const struct svip_host host = { "10.0.0.13", 6379 };
+	struct survey_sentinel *sentinel = &fixture.survey.sentinel[0];
+
+	answer->data.keys = 9;
+	sentinel->replica[sentinel->n_replicas++] =
+	    (struct replication_candidate){ .host = host, .priority = 100 };
+	fixture.survey.answer[fixture.survey.n_answers++] = (struct replica){ .listed.host = host,
+		.answered = true,
+		.durability = DURABILITY_SNAPSHOT,
+		.data = { .loading = true, .past.at = { OLD_LINEAGE, offset } } };
+}
+
 static void
 lose_sentinels_with_redis(void)
 {
@@ -33,30 +49,36 @@ lose_sentinels_with_redis(void)
 }
 
 TABLE(restart_compare_with_replicas, restart_start_comparing,
-    (restart_compare_with_replicas(0), fixture.state->step))
+    (restart_compare_with_replicas(fixture.state), fixture.state->step))
 {
-	ROW(1, "the replica has data", answer->data.keys = 9,
-	    result == RESTART_STALE && fixture.effects.released &&
-	        fixture.effects.dropped_replicas);
-	ROW(1, "it has none", USUAL, result == RESTART_TRUSTED);
-	ROW(1, "it has more, but the master was started first", restore_backup(HEAD_START_MS + 1),
-	    result == RESTART_TRUSTED && fixture.effects.logged);
-	ROW(1, "both were started together", restore_backup(HEAD_START_MS),
-	    result == RESTART_STALE);
-	ROW(1, "the master was started first, but is empty",
-	    (restore_backup(HEAD_START_MS + 1), slot_of(0)->restart.data.now.started_empty = true),
-	    result == RESTART_STALE);
-	ROW(1, "it was started first, but svipd has samples",
-	    (restore_backup(HEAD_START_MS + 1), slot_of(0)->restart.data.needed = answer->data.at),
-	    result == RESTART_STALE);
-	ROW(2, "it is still loading",
+	ROW(1, "the replica is still loading",
 	    (answer->data.loading = true, restart_wait_for(PLAN_PATIENCE_MS)),
 	    result == RESTART_COMPARING);
-	ROW(2, "it has finished loading", USUAL,
+	ROW(1, "it has finished loading", USUAL,
 	    result == RESTART_TRUSTED && !fixture.effects.logged);
-	ROW(2, "it is loading, but the master was empty before",
+	ROW(1, "it is loading, but the master was empty before",
 	    answer->data.loading = slot_of(0)->restart.data.was_empty = true,
 	    result == RESTART_TRUSTED && !fixture.effects.logged);
+	ROW(2, "the replica has data", answer->data.keys = 9,
+	    result == RESTART_STALE && fixture.effects.released &&
+	        fixture.effects.dropped_replicas);
+	ROW(2, "it has none", USUAL, result == RESTART_TRUSTED);
+	ROW(2, "it has more, but the master was started first", restore_backup(HEAD_START_MS + 1),
+	    result == RESTART_TRUSTED && fixture.effects.logged);
+	ROW(2, "both were started together", restore_backup(HEAD_START_MS),
+	    result == RESTART_STALE);
+	ROW(2, "the master was started first, but is empty",
+	    (restore_backup(HEAD_START_MS + 1), slot_of(0)->restart.data.now.started_empty = true),
+	    result == RESTART_STALE);
+	ROW(2, "it was started first, but svipd has samples",
+	    (restore_backup(HEAD_START_MS + 1), slot_of(0)->restart.data.needed = answer->data.at),
+	    result == RESTART_STALE);
+	ROW(2, "a replica that has got further is still loading", add_loading_replica(901),
+	    result == RESTART_COMPARING);
+	ROW(2, "that replica has not got so far", add_loading_replica(899),
+	    result == RESTART_STALE);
+	ROW(2, "it has, but another master is named",
+	    (add_loading_replica(901), restart_name_other_master()), result == RESTART_STALE);
 	ROW(3, "no Sentinel answers", lose_majority(), result == RESTART_COMPARING);
 	ROW(3, "that has lasted", (lose_majority(), restart_wait_for(RESTART_YOUNG_S * 1000 + 1)),
 	    result == RESTART_POSTPONED);
@@ -76,6 +98,8 @@ TABLE(restart_compare_with_replicas, restart_start_comparing,
 	    result == RESTART_COMPARING);
 	ROW(6, "the master is intact", (lose_sentinels_with_redis(), fixture.state->intact = true),
 	    result == RESTART_TRUSTED);
+	ROW(6, "the master is on another host",
+	    (lose_sentinels_with_redis(), fixture.state->remote = true), result == RESTART_TRUSTED);
 	ROW(6, "the replicas have been listed since",
 	    (lose_sentinels_with_redis(), fixture.survey.sentinel[0].listed = true),
 	    result == RESTART_TRUSTED);

@@ -11,28 +11,20 @@ start_stale(void)
 	fixture.state->step = RESTART_STALE;
 }
 
-/* Sentinel knows the master by a name that has no address yet, and may be this host's. */
-static void
-name_unresolved_master(void)
-{
-	context_get()->core.inst[0].view[0].me = false;
-	context_get()->core.master[0][0] = (struct svip_host){ "redis.invalid", 6379 };
-	slot_of(0)->trigger.node = -1;
-}
-
 TABLE(restart_await_replacement, start_stale,
-    (restart_await_replacement(0, NOW), fixture.state->step))
+    (restart_await_replacement(fixture.state, NOW), fixture.state->step))
 {
 	ROW(1, "auto-failover has been turned off", fixture.settings.auto_failover = false,
 	    result == RESTART_TRUSTED);
 	ROW(2, "it is still named", USUAL,
 	    result == RESTART_STALE && fixture.effects.dropped_replicas);
 	ROW(2, "another master is named", restart_name_other_master(),
-	    result == RESTART_STALE && !fixture.effects.dropped_replicas);
-	ROW(2, "it may be named by a host name", name_unresolved_master(),
 	    result == RESTART_STALE && fixture.effects.dropped_replicas);
 	ROW(3, "it is still named", restart_wait_for(RESTART_WAIT_MS),
 	    result == RESTART_TRUSTED && fixture.effects.noted_loss);
+	ROW(3, "it runs on another host, whose node keeps its history",
+	    (restart_wait_for(RESTART_WAIT_MS), fixture.state->remote = true),
+	    result == RESTART_TRUSTED && fixture.effects.logged && !fixture.effects.noted_loss);
 	ROW(3, "another master is named",
 	    (restart_wait_for(RESTART_WAIT_MS), restart_name_other_master()),
 	    result == RESTART_TRUSTED && !fixture.effects.noted_loss);

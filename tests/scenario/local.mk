@@ -3,6 +3,7 @@
 
 scenario_stories = \
 	%D%/test_advice.c \
+	%D%/test_blackout.c \
 	%D%/test_boot.c \
 	%D%/test_bound.c \
 	%D%/test_checks.c \

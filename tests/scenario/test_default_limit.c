@@ -131,7 +131,34 @@ STORY(an_emptied_master_does_not_wait_for_replicas_that_an_operator_has_excluded
 	BETWEEN(longest_outage(), 0, 1500);
 }
 
+STORY(by_default_a_node_that_cannot_block_its_redis_says_so)
+{
+	start();
+	refuse(B, REDIS_PORT, BY_SVIPD, "CONFIG", NOPERM);
+	kill_svipd(B);
+	start_svipd(B);
+	run(15000);
+	for (int h = A; h <= C; h++)
+		SAYS(svipctl_health(h), "SVIPD WARNING*max-data-loss is not enforced on 10.0.0.12");
+}
+
 /* ---- routine work ---- */
+
+STORY(a_stop_waits_for_the_replica_that_the_new_master_needs)
+{
+	start(.before = aof_everywhere);
+	for (int h = A; h <= C; h++)
+		world->redis[h].min_replicas = 1;
+	shut_down(C);
+	run(5000);
+	power_on(C, AOF);
+	run(1500);
+	mark();
+	shut_down(A);
+	run(10000);
+	CHECK(healthy());
+	BETWEEN(longest_outage(), 0, 1500);
+}
 
 /* at 1: with Redis 6.2, which does not count the rewrites of its file. */
 SWEEP_BY(the_return_of_a_standby_undoes_no_edit_of_redis_conf, 0, 1, 1)

@@ -231,3 +231,44 @@ STORY(the_pause_for_a_failover_never_makes_the_master_look_dead)
 	run(10000);
 	never("event: +sdown master");
 }
+
+/* ---- the commands that wait in a long pause ---- */
+
+enum { MB = 1000000 };
+
+static void
+pause_for_lost_peers(void)
+{
+	power_off(B);
+	power_off(C);
+	expect(1500, PAUSED);
+	run(30000);
+}
+
+/* at 0: Redis would evict keys; 1: the host runs out of memory. */
+SWEEP_BY(a_long_pause_ends_when_the_waiting_commands_fill_the_memory, 0, 1, 1)
+{
+	start();
+	world->redis[A].evicts = at == 0;
+	*(at == 0 ? &world->redis[A].maxmemory : &world->host[A].memory) = 100 * MB;
+	pause_for_lost_peers();
+	world->redis[A].client_buffers = 50 * MB;
+	run(10000);
+	never(RESUMED);
+	world->redis[A].client_buffers = 93 * MB;
+	expect(3000, RESUMED);
+	CHECK(count("have nearly filled") == 1 && world->redis[A].evicted == 0);
+}
+
+/* at 0: a full cache gets more connections; 1: Redis refuses writes instead of evicting keys. */
+SWEEP_BY(a_long_pause_goes_on_if_it_costs_no_keys, 0, 1, 1)
+{
+	start();
+	world->redis[A].evicts = at == 0;
+	world->redis[A].maxmemory = 100 * MB;
+	world->redis[A].client_buffers = at == 0 ? 93 * MB : 0;
+	pause_for_lost_peers();
+	world->redis[A].client_buffers = 95 * MB;
+	run(30000);
+	never(RESUMED);
+}

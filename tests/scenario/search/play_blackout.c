@@ -335,7 +335,8 @@ accept_loss(int h)
 	result->forced = true;
 	result->called_best = NOBODY;
 	read_status(h);
-	if (story_contains(svipctl_handover(h, "force"), "nothing shows which replica"))
+	svipctl_handover(h, "force");
+	if (count("handover: failed*nothing shows which replica") > 0)
 		svipctl_handover(h, text("force to=%s", net_address(find_best_survivor())));
 }
 

@@ -1,0 +1,256 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * All hosts go down in turn, and something else goes wrong: no block may cost more than it saves.
+ */
+#include "scenario.h"
+
+#define PROMOTION "redis.? becomes a master"
+#define BLOCK_OF_B "svipd.B > redis.B: CONFIG SET replica-priority 0"
+
+/* The client makes so many writes between two stops. */
+enum { TURN_MS = 12000, TURN_WRITES = TURN_MS / TICK_MS };
+
+/* C goes down first, and A's master last. Each function is shut_down() or power_off(). */
+static void
+go_down_in_turn(void (*end_c)(int), void (*end_b)(int), void (*end_a)(int))
+{
+	run(5000);
+	end_c(C);
+	run(TURN_MS);
+	end_b(B);
+	end_a(A);
+	run(2000);
+	mark();
+}
+
+static void
+boot_standbys(void)
+{
+	power_on(B, disk_of(B));
+	power_on(C, disk_of(C));
+}
+
+static void
+boot_a_without_files_or_svipd(void)
+{
+	world->host[A].on = true;
+	wipe_disk(A);
+	start_sentinel(A);
+	start_redis(A, disk_of(A), 0);
+}
+
+static void
+prefer_c(void)
+{
+	aof_everywhere();
+	world->redis[C].priority = world->redis[C].file.priority = 50;
+}
+
+/* ---- a master that returns empty ---- */
+
+/* at: how long its svipd is late. With 0, it never starts. */
+SWEEP_BY(blocked_replicas_do_not_copy_a_master_that_returns_empty, 0, 4000, 500)
+{
+	start(.before = prefer_c);
+	go_down_in_turn(shut_down, shut_down, shut_down);
+	boot_standbys();
+	run(60000);
+	never(PROMOTION);
+	boot_a_without_files_or_svipd();
+	if (at != 0) {
+		run(at);
+		start_svipd(A);
+	}
+	run(30000);
+	CHECK(healthy() && master() == B);
+	BETWEEN(lost_writes(), 0, 5);
+}
+
+STORY(replicas_that_a_lag_has_blocked_do_not_copy_a_master_that_returns_empty)
+{
+	start(.before = aof_everywhere);
+	for (int h = B; h <= C; h++)
+		lock_out(h, true);
+	run(25000);
+	power_off(A);
+	for (int h = B; h <= C; h++)
+		lock_out(h, false);
+	run(60000);
+	boot_a_without_files_or_svipd();
+	write_directly(A);
+	run(30000);
+	CHECK(healthy() && master() != A);
+	BETWEEN(lost_writes(), 2400, 2600);
+}
+
+/* B has only the dump of its first synchronisation. A's svipd starts around B's failover. */
+SWEEP_BY(the_masters_own_svipd_finishes_a_check_that_a_peer_has_begun, 2000, 3200, 200)
+{
+	start(.before = aof_on_a);
+	for (int h = B; h <= C; h++)
+		persist(h, EMPTY);
+	lock_out(B, true);
+	overflow_backlog(A);
+	run(1000);
+	lock_out(B, false);
+	run(15000);
+	go_down_in_turn(shut_down, power_off, power_off);
+	wipe_disk(C);
+	boot_standbys();
+	run(60000);
+	boot_a_without_files_or_svipd();
+	run(at);
+	start_svipd(A);
+	run(30000);
+	CHECK(master() == B && world->redis[B].data.write[0].keys != 0);
+}
+
+STORY(a_master_that_returns_with_its_data_and_without_svipd_is_left_alone)
+{
+	start(.before = aof_everywhere);
+	go_down_in_turn(shut_down, shut_down, shut_down);
+	boot_standbys();
+	run(60000);
+	world->host[A].on = true;
+	start_sentinel(A);
+	start_redis(A, AOF, 0);
+	run(20000);
+	never("CLIENT KILL TYPE slave");
+	never(PAUSE);
+	CHECK(master() == A && missing_writes(B) == 0 && world->redis[B].priority == 100);
+}
+
+STORY(a_master_that_was_empty_at_its_stop_is_not_replaced_by_deleted_keys)
+{
+	start(.before = aof_everywhere, .conf = "handover-on-stop = off");
+	world->client[0].workload = IDLES;
+	run(5000);
+	shut_down(C);
+	shut_down(B);
+	tell_redis(A, "FLUSHALL");
+	tell_redis(A, "BGREWRITEAOF");
+	run(5000);
+	shut_down(A);
+	mark();
+	boot_standbys();
+	run(20000);
+	power_on(A, AOF);
+	run(30000);
+	never(PROMOTION);
+	CHECK(holder() == A && fake_redis_last(&world->redis[B])->keys == 0);
+}
+
+/* ---- a copy without a note ---- */
+
+STORY(a_crashed_host_waits_for_the_master_together_with_a_stopped_one)
+{
+	start();
+	run(5000);
+	power_off(B);
+	run(TURN_MS);
+	shut_down(C);
+	shut_down(A);
+	mark();
+	boot_standbys();
+	run(90000);
+	never(PROMOTION);
+	CHECK(count(BLOCK_OF_B) == 1);
+	SAYS(svipctl_status(B), "is DOWN*the best replica, on 10.0.0.13, was stopped");
+	power_on(A, SNAPSHOT);
+	run(40000);
+	CHECK(healthy() && master() == A && lost_writes() == 0);
+	CHECK(world->redis[B].priority == 100 && state_file(B, ".stale") == NULL);
+}
+
+/* Such a block would only let a master that returns empty erase the last unblocked copy. */
+STORY(no_doubt_is_shared_if_the_master_would_send_its_data_at_once)
+{
+	start(.before = aof_everywhere);
+	for (int h = A; h <= C; h++)
+		world->redis[h].syncs_by_disk = true;
+	go_down_in_turn(shut_down, power_off, power_off);
+	boot_standbys();
+	expect(45000, "host.B takes the VIP");
+	never(BLOCK_OF_B);
+}
+
+STORY(a_stop_of_svipd_alone_does_not_make_a_later_power_cut_wait)
+{
+	start(.before = aof_everywhere);
+	stop_svipd(C);
+	run(5000);
+	start_svipd(C);
+	run(5000);
+	for (int h = A; h <= C; h++)
+		power_off(h);
+	boot_standbys();
+	expect(45000, "host.[BC] takes the VIP");
+}
+
+STORY(the_best_copy_yields_while_a_former_master_loads)
+{
+	int last, other;
+
+	start(.before = aof_everywhere, .conf = "handover-on-stop = off", .down_after_ms = 5000);
+	shut_down(A);
+	run(40000);
+	last = master();
+	other = last == B ? C : B;
+	shut_down(other);
+	shut_down(last);
+	mark();
+	power_on(other, AOF);
+	world->host[A].on = true;
+	start_sentinel(A);
+	start_redis(A, AOF, 40000);
+	start_svipd(A);
+	run(80000);
+	never(FAILOVER);
+	CHECK(master() != A);
+	BETWEEN(missing_writes(master()), 0, 5);
+}
+
+/* ---- accepting the loss ---- */
+
+STORY(a_forced_handover_takes_the_copy_whose_note_has_got_furthest)
+{
+	start(.before = aof_everywhere);
+	tell_redis(B, "CONFIG SET replica-priority 50");
+	tell_redis(B, "CONFIG REWRITE");
+	shut_down(B);
+	run(TURN_MS);
+	shut_down(C);
+	shut_down(A);
+	boot_standbys();
+	run(45000);
+	SAYS(svipctl_status(B), "the best replica, on 10.0.0.13,*--force");
+	SAYS(svipctl_handover(B, "force"), SUCCESS);
+	CHECK(master() == C && lost_writes() < TURN_WRITES / 10);
+}
+
+STORY(a_forced_handover_needs_a_target_if_nothing_ranks_the_copies)
+{
+	start(.before = prefer_c);
+	go_down_in_turn(shut_down, power_off, power_off);
+	boot_standbys();
+	run(45000);
+	SAYS(svipctl_status(B),
+	    "svipd on 10.0.0.13 was stopped*10.0.0.12 has * keys and no record of its offset, "
+	    "10.0.0.13 has * keys and had reached at least*--force --to 10.0.0.12");
+	SAYS(svipctl_handover(B, "force"), FAILURE);
+	never(FAILOVER);
+	SAYS(svipctl_handover(B, "force to=10.0.0.12"), SUCCESS);
+	CHECK(master() == B && lost_writes() < TURN_WRITES / 10);
+}
+
+STORY(status_does_not_claim_data_that_nobody_has_seen)
+{
+	start(.before = aof_everywhere);
+	for (int h = A; h <= C; h++)
+		power_off(h);
+	for (int h = B; h <= C; h++)
+		wipe_disk(h);
+	boot_standbys();
+	run(45000);
+	SAYS(svipctl_status(B), "is empty*would discard any data that the master has");
+}
