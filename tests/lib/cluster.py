@@ -332,6 +332,13 @@ class Cluster:
                     + (f"replicaof {self.known_as('h1')} {inst.port}\n" if name != "h1" else ""))
             self._spawn(host, f"redis-{inst.port}", [*before, server("server"), str(conf)])
 
+    def wipe_redis(self, name: str) -> None:
+        """Removes the data files of the Redis at the usual port, which must not be running."""
+        directory = self.hosts[name].dir / "redis-6379.d"
+        shutil.rmtree(directory / "appendonlydir", ignore_errors=True)
+        for file in "dump.rdb", "appendonly.aof":
+            (directory / file).unlink(missing_ok=True)
+
     def start_sentinel(self, name):
         host = self.hosts[name]
         directory = host.dir / "sentinel.d"

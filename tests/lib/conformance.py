@@ -264,6 +264,9 @@ class RealServers(Servers):
         self._set(name, "save", "")
         (self.c.hosts[name].dir / "redis-6379.d/dump.rdb").unlink()
 
+    def _wipe(self, name: str, _: object) -> None:
+        self.c.wipe_redis(name)
+
     def _edit_password(self, name, _):
         self._add_to_file(name, "masterauth", "")
 

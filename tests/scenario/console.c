@@ -65,6 +65,8 @@ act(const struct words *w, int h, int n)
 		timeout_ms = n;
 	else if (words_are(w, "crash"))
 		crash_redis(h);
+	else if (words_are(w, "wipe"))
+		wipe_disk(h);
 	else if (words_are(w, "stop"))
 		stop_redis(h);
 	else if (words_are(w, "start"))

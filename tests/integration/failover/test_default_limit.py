@@ -20,6 +20,7 @@ from automatic import (
 from netns import eventually
 
 AOF = "appendonly yes\n"
+DELAY = "repl-diskless-sync yes\nrepl-diskless-sync-delay 5\n"
 REPLICAS = ("h2", "h3")
 
 
@@ -87,9 +88,27 @@ def test_the_hosts_that_stopped_first_wait_for_the_last_master(make_cluster):
 
 
 @pytest.mark.ci
+def test_the_best_copy_replaces_a_master_that_returns_empty_and_without_svipd(make_cluster):
+    c = make_automatic(make_cluster, down_after=5000, redis=AOF + DELAY)
+    shut_down(c, "h2")
+    call(c, "h1", "SET", "late", "write")
+    eventually(lambda: call(c, "h3", "GET", "late") == "write", "h3 has the late write")
+    for name in "h3", "h1":
+        shut_down(c, name)
+    for name in REPLICAS:
+        c.boot(name)
+    wait_sentinel_gives_up(c, REPLICAS)
+    c.wipe_redis("h1")
+    c.boot("h1", programs=False)
+    c.start_redis("h1")
+    c.start_sentinel("h1")
+    c.wait_holder("h3", patience=60)
+    assert call(c, "h3", "GET", "late") == "write"
+
+
+@pytest.mark.ci
 def test_the_return_of_a_standby_undoes_no_edit_of_redis_conf(make_cluster):
-    delay = "repl-diskless-sync yes\nrepl-diskless-sync-delay 5\n"
-    c = make_automatic(make_cluster, redis=AOF + delay)
+    c = make_automatic(make_cluster, redis=AOF + DELAY)
     c.writer()
     shut_down(c, "h3")
     c.boot("h3")

@@ -192,6 +192,23 @@ def restarts_from_append_only_files(s):
     s.see_info("AB")
 
 
+@sequence(sentinels=False)
+def a_master_without_files_counts_no_base(s):
+    s.do("use_aof", "A")
+    lock_out(s, "BC")
+    for is_wiped in False, True:
+        s.do("crash", "A")
+        if is_wiped:
+            s.do("wipe", "A")
+        s.do("start", "A", 0)
+        s.until_info("A", loading=0)
+        s.see_call("A", f"SET {2001 + is_wiped} x")
+        info = s.info("A")
+        s.see("it counts no base", info["aof_base_size"] == "0")
+        if is_wiped:
+            s.see("changes", info["rdb_changes_since_last_save"])
+
+
 def see_whether_it_has_saved(s, host):
     info = s.info(host)
     started = int(info["server_time_usec"]) // 1000000 - int(info["uptime_in_seconds"])
