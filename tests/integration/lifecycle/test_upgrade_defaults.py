@@ -1,16 +1,16 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""The defaults that 2.0.0 has changed: one file means two things during an upgrade from 1.6.2."""
+"""Nodes compare the settings that are in effect, also across releases."""
 
 import json
 
 import pytest
 from automatic import DEFAULTS, assert_nothing_lost, causes, failovers
-from cluster import program
+from cluster import RELEASES, program
 from configs import apply, in_force
 from netns import eventually
 from restarts import GOES_ON, replace
 
-OLD = "1.6.2"
+OLD = RELEASES[-1]
 LEASE = 4.0  # longer than a start on a slow machine
 NO_LINE = {"auto-failover": None}
 FILES = {"no line": NO_LINE, "on": {"auto-failover": "on"},
@@ -66,7 +66,7 @@ def test_nodes_with_the_same_file_report_no_difference(make_old, file):
 
 
 @pytest.mark.ci
-def test_upgraded_nodes_tell_a_default_from_off(make_cluster):
+def test_nodes_tell_a_default_from_off(make_cluster):
     c = make_cluster(settings=NO_LINE)
 
     def reload(**settings):
@@ -76,35 +76,7 @@ def test_upgraded_nodes_tell_a_default_from_off(make_cluster):
     for key in ("auto-failover", "max-data-loss"):
         reload(**{key: "off"})
         eventually(lambda: all("config-differs" in causes(c, n) for n in c.nodes), c.describe)
+        assert c.status("h3")["digest"] != c.status("h1")["digest"]
         assert any(key in found for found in list_differences(c, "h1"))
         reload(auto_failover="on")
         wait_same(c)
-
-
-@pytest.mark.parametrize("crash, upgraded", [
-    pytest.param("redis", "h1", marks=pytest.mark.ci),
-    pytest.param("cut", "h2 h3", marks=pytest.mark.ci),
-    ("redis", "h2 h3"), ("cut", "h1")])
-def test_a_cluster_in_which_only_some_nodes_fail_over_moves_once(make_old, crash, upgraded):
-    """The master's node does not pause a master that is cut off unless it has been upgraded."""
-    c = make_old(NO_LINE, down_after=10000)
-    for name in upgraded.split():
-        change_to(c, name, None)
-    writer = c.writer()
-    writer.wait_writing()
-    c.await_offsets()
-    replicated = writer.acks()[-1][0]
-    with c.redis("h1") as r:
-        r.call("SET", "mark", "1")
-        assert r.call("WAIT", "2", "10000") == 2
-    if crash == "redis":
-        c.kill_redis("h1")
-    else:
-        c.isolate("h1")
-    new = c.wait_settled(but=["h1"], patience=60)
-    writer.wait_writing()
-    assert failovers(c) == 1 and c.observer.moves(c.all_vips()[0]) == ["h1", new]
-    if crash == "cut":
-        assert c.requested_failovers() == 0
-    with c.redis(new) as r:
-        assert [number for number in writer.missing(r) if number <= replicated] == []

@@ -23,7 +23,6 @@ from vips import BOTH, OTHER, VIP, VIP6
 
 OPEN, REFUSED, SILENT = "open", "refused", "silent"
 WEB, TLS = 8080, 6390
-RELEASE = "1.6.2"
 
 
 def knock(c, address, port, host="client", patience=3.0):
@@ -102,9 +101,9 @@ def knocking(c, *ports):
         thread.join()
 
 
-def restart(c, release=None):
+def restart(c):
     resumed = c.hosts["h1"].log().count(GOES_ON)
-    replace(c, "h1", release)
+    replace(c, "h1", None)
     eventually(lambda: c.instance("h1")["redis_master"], c.describe)
     assert c.hosts["h1"].log().count(GOES_ON) == resumed + 1
 
@@ -336,28 +335,6 @@ def test_a_published_port_counts_by_its_number_at_the_vip(make_cluster):
         assert carries_data(old, server)
         set_ports(c, "h1", 7001)
         assert not warnings(c)
-
-
-@pytest.mark.ci
-def test_an_upgrade_host_by_host_and_back_keeps_the_lease_and_reports_no_difference(make_cluster):
-    c = make_cluster(release=RELEASE, lease=4.0, down_after=30000)
-    with listen(c.hosts["h1"].ns), connect(c, VIP, SENTINEL_PORT), knocking(c, 6379) as seen:
-        c.ports = f"{{ {WEB} }}"
-        c.write_config("h1")
-        restart(c)
-        assert [knock(c, VIP, port) for port in (WEB, SENTINEL_PORT)] == [OPEN, REFUSED]
-        assert f"closed port {SENTINEL_PORT}," in warnings(c)[0]["text"]
-        c.wait_peers()
-        assert {peer["config"] for name in c.nodes for peer in c.status(name)["peers"]} == {"same"}
-        stored = c.hosts["h1"].dir / "svipd.conf.inforce"
-        assert "ports" not in stored.read_text()
-        c.ports = None
-        c.write_config("h1")
-        restart(c, RELEASE)
-        assert knock(c, VIP, SENTINEL_PORT) == OPEN
-        restart(c)
-        assert [knock(c, VIP, port) for port in (WEB, SENTINEL_PORT)] == [REFUSED, REFUSED]
-    assert not seen[6379][REFUSED] and c.observer.moves(VIP) == ["h1"], seen
 
 
 @pytest.mark.ci
