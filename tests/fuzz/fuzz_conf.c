@@ -126,7 +126,7 @@ canonical(const struct settings *s, size_t *len)
 	FILE *f = open_memstream(&text, len);
 
 	MUST(f != NULL);
-	conf_write(s, CONF_OWN, CONF_FORM_2, f);
+	conf_write(s, CONF_OWN, f);
 	MUST(fclose(f) == 0);
 	return text;
 }

@@ -78,7 +78,7 @@ shared(const char *text)
 	size_t size;
 	FILE *f = open_memstream(&out, &size);
 
-	conf_write(s, CONF_SHARED, CONF_FORM_2, f);
+	conf_write(s, CONF_SHARED, f);
 	fclose(f);
 	settings_free(s);
 	return out;

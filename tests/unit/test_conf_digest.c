@@ -16,7 +16,7 @@ canonical(const struct settings *s)
 	FILE *f = open_memstream(&text, &size);
 
 	assert_non_null(f);
-	conf_write(s, CONF_OWN, CONF_FORM_2, f);
+	conf_write(s, CONF_OWN, f);
 	assert_int_equal(fclose(f), 0);
 	return text;
 }
@@ -308,25 +308,25 @@ a_default_differs_from_off_but_is_safe_beside_it(void **state)
 	assert_string_equal(difference(BASE_TEXT, BASE_TEXT "max-data-loss = 1m"), "a");
 }
 
-/* The values are the first bytes of what svipd 1.6.2 computes. */
+/* The values are what svipd 2.0.0 sends as the digest of its settings. */
 static void
-a_file_keeps_the_digest_that_it_has_in_1_6_2(void **state)
+a_file_keeps_the_digest_that_it_has_in_2_0_0(void **state)
 {
 	static const struct {
 		const char *lines, *digest;
 	} files[] = {
-		{ "", "d655535a6e908361" },
-		{ "auto-failover = off", "d655535a6e908361" },
+		{ "", "e39de422a73e0b3f" },
+		{ "auto-failover = off", "3d35169577dbf50e" },
 		{ "auto-failover = on", "e39de422a73e0b3f" },
-		{ "expedite-failover = 300ms", "aeeae9d773b21f42" },
-		{ "expedite-failover = off", "d655535a6e908361" },
-		{ "handover-on-stop = on", "effca4dcaad96cf2" },
+		{ "expedite-failover = 300ms", "e39de422a73e0b3f" },
+		{ "expedite-failover = off", "636bf0b844b15d05" },
+		{ "handover-on-stop = on", "e39de422a73e0b3f" },
 		{ "auto-failover = on handover-on-stop = off", "a663eb8d37c24900" },
-		{ "auto-failover-after = 5s", "5a591ff2edd1736d" },
-		{ "observe = on", "c2aa511646a060a7" },
-		{ "max-data-loss = off", "d655535a6e908361" },
-		{ "max-data-loss = 10s", "ea13d48db40c9c94" },
-		{ "auto-failover = on max-data-loss = off", "e39de422a73e0b3f" },
+		{ "auto-failover-after = 5s", "82a1155d28eb8b6f" },
+		{ "observe = on", "73f18c5698cfbef4" },
+		{ "max-data-loss = off", "486d105d96abd4f6" },
+		{ "max-data-loss = 10s", "52007a022e333cab" },
+		{ "auto-failover = on max-data-loss = off", "486d105d96abd4f6" },
 	};
 
 	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
@@ -464,7 +464,7 @@ main(void)
 		cmocka_unit_test(sample_configuration_is_valid),
 		cmocka_unit_test(auto_failover_is_on_by_default_and_changes_two_other_defaults),
 		cmocka_unit_test(a_default_differs_from_off_but_is_safe_beside_it),
-		cmocka_unit_test(a_file_keeps_the_digest_that_it_has_in_1_6_2),
+		cmocka_unit_test(a_file_keeps_the_digest_that_it_has_in_2_0_0),
 		cmocka_unit_test(
 		    a_stored_configuration_keeps_the_default_of_max_data_loss_apart_from_off),
 		cmocka_unit_test(sample_configuration_shows_keys_with_their_defaults),

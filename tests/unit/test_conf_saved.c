@@ -310,7 +310,7 @@ written(const struct settings *s, enum conf_part part)
 	FILE *f = open_memstream(&text, &size);
 
 	assert_non_null(f);
-	conf_write(s, part, CONF_FORM_2, f);
+	conf_write(s, part, f);
 	assert_int_equal(fclose(f), 0);
 	return text;
 }

@@ -67,7 +67,7 @@ no_secret_is_shown(void **state)
 {
 	struct settings *s = load_node("");
 	size_t len;
-	char *text = node_query_own_config(s, CONF_FORM_2, 0, &len);
+	char *text = node_query_own_config(s, 0, &len);
 
 	assert_int_equal(len, strlen(text));
 	assert_non_null(strstr(text, "\nredis-password = \"fingerprint "));
@@ -92,7 +92,7 @@ a_blocks_password_is_compared_but_not_shown(void **state)
 	there = load_node(block);
 	temp_write("q", "locally\n", 8, 0600);
 	here = load_node(block);
-	said[1] = other = node_query_own_config(there, CONF_FORM_2, 0, &len);
+	said[1] = other = node_query_own_config(there, 0, &len);
 	assert_null(strstr(other, "elsewhere"));
 	row = node_query_diff(here, here, 1);
 	list = json_object_get(row, "differences");
@@ -110,8 +110,8 @@ what_differs_is_told(void **state)
 {
 	struct settings *there = load_node("log-level = \"debug\"\n"), *here = load_node("");
 	size_t len;
-	char *same = node_query_own_config(here, CONF_FORM_2, 0, &len),
-	     *other = node_query_own_config(there, CONF_FORM_2, 0, &len);
+	char *same = node_query_own_config(here, 0, &len),
+	     *other = node_query_own_config(there, 0, &len);
 
 	said[1] = same;
 	said[2] = other;
@@ -142,10 +142,10 @@ what_differs_is_told(void **state)
 }
 
 static size_t
-count_differences(const struct settings *here, const struct settings *there, enum conf_form form)
+count_differences(const struct settings *here, const struct settings *there)
 {
 	size_t len, n;
-	char *text = node_query_own_config(there, form, 0, &len);
+	char *text = node_query_own_config(there, 0, &len);
 	json_t *row;
 
 	said[1] = text;
@@ -158,14 +158,12 @@ count_differences(const struct settings *here, const struct settings *there, enu
 }
 
 static void
-a_node_is_compared_in_the_form_of_its_reply(void **state)
+a_default_differs_from_off(void **state)
 {
 	struct settings *none = load_node(""), *off = load_node("max-data-loss = off\n");
 
-	assert_int_equal(count_differences(none, none, CONF_FORM_1), 0);
-	assert_int_equal(count_differences(off, off, CONF_FORM_1), 0);
-	assert_int_equal(count_differences(none, off, CONF_FORM_2), 1);
-	assert_int_equal(node_query_find_form(NULL, 0), CONF_FORM_1);
+	assert_int_equal(count_differences(off, off), 0);
+	assert_int_equal(count_differences(none, off), 1);
 	settings_free(none);
 	settings_free(off);
 }
@@ -192,7 +190,7 @@ of_many_differences_the_rest_is_counted(void **state)
 {
 	struct settings *here = load_node("");
 	size_t len;
-	char *text = node_query_own_config(here, CONF_FORM_2, 0, &len), *more = malloc(len + 10000);
+	char *text = node_query_own_config(here, 0, &len), *more = malloc(len + 10000);
 	json_t *row;
 
 	strcpy(more, text);
@@ -242,7 +240,7 @@ main(void)
 		cmocka_unit_test(no_secret_is_shown),
 		cmocka_unit_test(a_blocks_password_is_compared_but_not_shown),
 		cmocka_unit_test(what_differs_is_told),
-		cmocka_unit_test(a_node_is_compared_in_the_form_of_its_reply),
+		cmocka_unit_test(a_default_differs_from_off),
 		cmocka_unit_test(who_is_meant_is_told_by_address),
 		cmocka_unit_test(of_many_differences_the_rest_is_counted),
 		cmocka_unit_test(every_node_answers_the_same_question),
