@@ -137,7 +137,7 @@ fuzz_targets = \
 	%D%/fuzz/fuzz_moves \
 	%D%/fuzz/fuzz_nft \
 	%D%/fuzz/fuzz_priorities \
-	%D%/fuzz/fuzz_stale \
+	%D%/fuzz/fuzz_doubts \
 	%D%/fuzz/fuzz_rtnl \
 	%D%/fuzz/fuzz_sentinel \
 	%D%/fuzz/fuzz_sentinel_conf \
@@ -172,8 +172,8 @@ TESTS += %D%/fuzz/check.sh
 %C%_fuzz_fuzz_moves_LDADD = $(SVIPD_LIBS)
 %C%_fuzz_fuzz_priorities_SOURCES = %D%/fuzz/fuzz_priorities.c %D%/fuzz/replay.c
 %C%_fuzz_fuzz_priorities_LDADD = $(SVIPD_LIBS)
-%C%_fuzz_fuzz_stale_SOURCES = %D%/fuzz/fuzz_stale.c %D%/fuzz/replay.c
-%C%_fuzz_fuzz_stale_LDADD = $(SVIPD_LIBS)
+%C%_fuzz_fuzz_doubts_SOURCES = %D%/fuzz/fuzz_doubts.c %D%/fuzz/replay.c
+%C%_fuzz_fuzz_doubts_LDADD = $(SVIPD_LIBS)
 %C%_fuzz_fuzz_nft_SOURCES = %D%/fuzz/fuzz_nft.c %D%/fuzz/replay.c
 %C%_fuzz_fuzz_nft_LDADD = $(SVIPD_LIBS)
 %C%_fuzz_fuzz_rtnl_SOURCES = %D%/fuzz/fuzz_rtnl.c %D%/fuzz/replay.c
@@ -196,7 +196,7 @@ unit_tests = \
 	%D%/unit/test_apply \
 	%D%/unit/test_mover \
 	%D%/unit/test_priority \
-	%D%/unit/test_stale_file \
+	%D%/unit/test_doubt_file \
 	%D%/unit/test_track_status \
 	%D%/unit/test_worker \
 	%D%/unit/test_channel_client \

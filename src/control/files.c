@@ -437,12 +437,12 @@ files_store(enum store what, const char *text, size_t len, const char **why)
 		[STORE_NEXT] = FILES_NEXT,
 		[STORE_WITHDRAW] = FILES_BEFORE,
 		[STORE_PRIORITIES] = FILES_PRIORITIES,
-		[STORE_STALE] = FILES_STALE,
+		[STORE_DOUBTS] = FILES_DOUBTS,
 	};
 
 	if (!(started->state_directory[0] != '\0' ? start_state(why) : start(why)))
 		return false;
-	if ((what == STORE_PRIORITIES || what == STORE_STALE) && len == 0)
+	if ((what == STORE_PRIORITIES || what == STORE_DOUBTS) && len == 0)
 		return remove_file(path[names[what]], why) && sync_folder(path[names[what]], why);
 	if (!put_beside(names[what], text, len, why))
 		return false;

@@ -30,7 +30,7 @@ enum files_name {
 	/* .next: during such a change, the new values */
 	FILES_NEXT,
 	FILES_PRIORITIES, /* .priorities replica priorities to restore */
-	FILES_STALE,      /* .stale masters that went on without this host */
+	FILES_DOUBTS,     /* .stale masters that went on without this host */
 	/* .history: the last moves of the VIPs */
 	FILES_HISTORY,
 };

@@ -41,9 +41,10 @@ price(const struct cause *c)
 
 /* The master's memory has all writes, so waking it never loses any. */
 static void
-advise_waking(struct cause *c, const char *host, bool blocked)
+advise_waking(struct cause *c, const char *host, bool is_prevented)
 {
-	const char *replace = blocked ? forecast_next(c) : forecast_force(c, "force a handover");
+	const char *replace =
+	    is_prevented ? forecast_next(c) : forecast_force(c, "force a handover");
 
 	cause_next(c,
 	    "on %s: check whether Redis is suspended, swapping, in a slow command or behind a firewall: «ps -o pid,stat,args -C ‹redis›-server» shows the first three as the states T, D and R; replacing it would discard %s. To replace it anyway, %s",
@@ -52,9 +53,9 @@ advise_waking(struct cause *c, const char *host, bool blocked)
 
 /* Returns a sentence on what to do if the master cannot come back at once, or "". */
 static const char *
-fallback(const struct cause *c, bool blocked)
+fallback(const struct cause *c, bool is_prevented)
 {
-	if (blocked)
+	if (is_prevented)
 		return text_of(". Otherwise, %s", forecast_next(c));
 	if (!c->urgent)
 		return "";
@@ -94,7 +95,7 @@ snapshot_caveat(const struct cause *c)
 }
 
 static void
-advise_return(struct cause *c, const char *host, enum fate fate, bool blocked)
+advise_return(struct cause *c, const char *host, enum fate fate, bool is_prevented)
 {
 	cause_next(c, "%s now, unless its files are damaged%s; %s", return_step(host, fate),
 	    snapshot_caveat(c),
@@ -105,16 +106,17 @@ advise_return(struct cause *c, const char *host, enum fate fate, bool blocked)
 		cause_next(c,
 		    "%s. They have restarted too, so this node cannot tell which disk has the newest data",
 		    c->next);
-	cause_next(c, "%s%s", c->next, fallback(c, blocked));
+	cause_next(c, "%s%s", c->next, fallback(c, is_prevented));
 }
 
 static void
-advise_failover(struct cause *c, const char *host, enum fate fate, bool blocked)
+advise_failover(struct cause *c, const char *host, enum fate fate, bool is_prevented)
 {
 	const struct readiness_status *known = &c->slot->readiness;
 
-	cause_next(c, "%s; only then %s%s", blocked ? forecast_next(c) : "wait for the failover",
-	    return_step(host, fate), fate == FATE_STOPPED ? "" : " (check its power and network)");
+	cause_next(c, "%s; only then %s%s",
+	    is_prevented ? forecast_next(c) : "wait for the failover", return_step(host, fate),
+	    fate == FATE_STOPPED ? "" : " (check its power and network)");
 	if (read_master_aof(c) == AOF_OFF)
 		cause_next(c, "%s. Without appendonly, an earlier start can lose data", c->next);
 	else if (read_master_aof(c) != AOF_ON)
@@ -145,7 +147,7 @@ advice_add_failed_start(struct cause *c)
 }
 
 bool
-advice_lost_master(struct cause *c, bool blocked)
+advice_lost_master(struct cause *c, bool is_prevented)
 {
 	const struct readiness_status *known = &c->slot->readiness;
 	int node = cause_master_node(c->report, c->index);
@@ -168,14 +170,15 @@ advice_lost_master(struct cause *c, bool blocked)
 	 * has.
 	 */
 	if (fate == FATE_HANGS)
-		advise_waking(c, host, blocked);
-	else if (c->urgent || (blocked && known->best.copy == COPY_UNKNOWN) || restart_is_quicker)
-		advise_return(c, host, fate, blocked);
+		advise_waking(c, host, is_prevented);
+	else if (c->urgent || (is_prevented && known->best.copy == COPY_UNKNOWN) ||
+	         restart_is_quicker)
+		advise_return(c, host, fate, is_prevented);
 	else if (known->best.copy == COPY_UNKNOWN &&
 	         c->slot->snapshot.copies.replicas == REPLICAS_UNCHECKED)
 		advise_undecided(c, host, fate);
 	else
-		advise_failover(c, host, fate, blocked);
+		advise_failover(c, host, fate, is_prevented);
 	if (fate == FATE_STOPPED)
 		advice_add_failed_start(c);
 	return true;
@@ -214,7 +217,7 @@ cause_master_dead(struct cause *c)
 	const char *host, *forecast;
 	enum node_redis redis;
 	struct master_view o;
-	bool blocked;
+	bool is_prevented;
 
 	if (node == -1 || c->core->conf.observe)
 		return false;
@@ -226,7 +229,7 @@ cause_master_dead(struct cause *c)
 	if (redis == NODE_REDIS_LOADING)
 		return report_loading(c, host);
 	forecast = forecast_text(
-	    c, redis == NODE_REDIS_STOPPED ? TRIGGER_REDIS_DOWN : TRIGGER_NONE, &blocked);
+	    c, redis == NODE_REDIS_STOPPED ? TRIGGER_REDIS_DOWN : TRIGGER_NONE, &is_prevented);
 	cause_say(c, "Redis on %s %s; %s", host, texts[redis], forecast);
-	return advice_lost_master(c, blocked);
+	return advice_lost_master(c, is_prevented);
 }

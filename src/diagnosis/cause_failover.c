@@ -34,12 +34,12 @@ static bool
 warn_of_sentinels_failover(struct cause *c)
 {
 	const char *when;
-	bool blocked;
+	bool is_prevented;
 
 	if (c->slot->trigger.failure == FAILURE_OTHER || !report_master(c->report, c->index).lost)
 		return false;
-	when = forecast_text(c, TRIGGER_NONE, &blocked);
-	if (blocked)
+	when = forecast_text(c, TRIGGER_NONE, &is_prevented);
+	if (is_prevented)
 		return false;
 	cause_say(c, "%s. Sentinel does not check this, so data may be lost: %s", c->text, when);
 	return advice_lost_master(c, false);

@@ -61,7 +61,7 @@ stopped_host_text(const struct cause *c)
 	const struct max_loss_node *node = c->slot->max_loss.node;
 
 	for (int p = 0; p < c->set->n_nodes; p++) {
-		if (node[p].stale && !node[p].shared)
+		if (node[p].doubts && !node[p].shared)
 			return text_of("svipd on %s", text_addr(&c->set->node[p]));
 	}
 	return "svipd on a host that is now away";
@@ -87,7 +87,7 @@ lack_text(const struct cause *c, int node)
 		return text_of(
 		    "may lack the master's last writes, because %s was stopped while the master went on",
 		    stopped_host_text(c));
-	if (n->lacks_s == 0 && n->stale)
+	if (n->lacks_s == 0 && n->doubts)
 		return "was stopped while the master went on, and may lack its later writes";
 	if (n->lacks_s == 0)
 		return "lacked more than that, and has not caught up since";
@@ -147,9 +147,9 @@ cause_max_loss_price(const struct cause *c)
 	if (n->lacks_s != 0)
 		return text_of(
 		    "the writes of at least the last %s", text_age((svip_ms)n->lacks_s * 1000));
-	if (n->shared || (n->stale && c->slot->max_loss.unranked))
+	if (n->shared || (n->doubts && c->slot->max_loss.unranked))
 		return "any writes that the replicas lack";
-	return n->stale ? "any writes since that replica was stopped" : NULL;
+	return n->doubts ? "any writes since that replica was stopped" : NULL;
 }
 
 const char *
@@ -164,7 +164,7 @@ explain_ban(const struct cause *c, int best)
 	if (!choice_is_needed(c))
 		return text_of("the best replica, on %s, %s", text_addr(&c->set->node[best]),
 		    lack_text(c, best));
-	if (!c->slot->max_loss.node[best].stale)
+	if (!c->slot->max_loss.node[best].doubts)
 		return "the replicas lacked more than that, and have not caught up since";
 	return text_of(
 	    "the replicas may lack its last writes, because %s was stopped while it went on",

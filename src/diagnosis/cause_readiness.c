@@ -23,7 +23,7 @@ finding(struct cause *c, enum readiness_aspect aspect)
 	c->redundancy = f->cause == CODE_SENTINEL_MAJORITY ||
 	                (aspect == READINESS_REPLICAS && f->cause != CODE_REPLICA_BEHIND &&
 	                    f->cause != CODE_REPLICA_STALLED);
-	if (f->note && (f->blocks & BLOCKS_TAKEOVER) == 0)
+	if (f->note && (f->prevents & PREVENTS_TAKEOVER) == 0)
 		c->severity = CAUSE_NOTE;
 	cause_next(c, "%s", words->advice);
 	if (f->cause == CODE_REPLICA_STALLED)

@@ -34,11 +34,11 @@ static void
 advise_start(struct cause *c)
 {
 	int node = cause_master_node(c->report, c->index);
-	bool blocked;
+	bool is_prevented;
 
 	if (node == c->core->conf.self && cause_master_is_lost(c->report, c->index)) {
-		(void)forecast_text(c, TRIGGER_REDIS_DOWN, &blocked);
-		advice_lost_master(c, blocked);
+		(void)forecast_text(c, TRIGGER_REDIS_DOWN, &is_prevented);
+		advice_lost_master(c, is_prevented);
 	} else {
 		cause_next(c, "%s", describe_start(c, node));
 		advice_add_failed_start(c);

@@ -125,14 +125,14 @@ will_step_in(const struct cause *c, const struct master_view *o)
 }
 
 const char *
-forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
+forecast_text(const struct cause *c, enum trigger_kind fault, bool *is_prevented)
 {
 	const struct report *r = c->report;
 	int fresh = core_sentinels_fresh(c->core, c->index, r->now);
 	svip_ms left;
 	struct master_view o = report_master(r, c->index);
 
-	*blocked = true;
+	*is_prevented = true;
 	if (fresh < core_majority(c->core))
 		return text_of("no failover is possible with %d of %d Sentinels", fresh,
 		    c->core->conf.n_sentinels);
@@ -148,7 +148,7 @@ forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 	if (promotion_fails(c, &o))
 		return "the failover is overdue: the replica does not carry out Sentinel's SLAVEOF";
 	if (will_step_in(c, &o)) {
-		*blocked = false;
+		*is_prevented = false;
 		left = max_ms(c->slot->trigger.expected_at - r->now, 1000);
 		return text_of(
 		    "a failover is due, but has not begun; svipd requests it in about %lld s",
@@ -156,7 +156,7 @@ forecast_text(const struct cause *c, enum trigger_kind fault, bool *blocked)
 	}
 	if (tracker_is_overdue(&o))
 		return text_of("Sentinel's failover is %s overdue", text_age(-o.left_ms));
-	*blocked = false;
+	*is_prevented = false;
 	left = min_ms(o.left_ms + TRIGGER_ELECTION_MS, requested_in(c, fault, &o));
 	if (tracker_in_sentinel(&o))
 		return "Sentinel is failing over";

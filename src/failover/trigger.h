@@ -112,7 +112,7 @@ struct trigger_facts {
 	bool redis_withheld;
 	bool redis_replica;   /* it says that it is a replica */
 	bool redis_restarted; /* it came back with less data than a replica */
-	bool blocked;         /* every node that checks the VIP as a client fails to connect */
+	bool clients_fail;    /* every node that checks the VIP as a client fails to connect */
 	bool track_fails;     /* this node's track-script fails */
 	svip_ms misconf_ms;   /* how long Redis has refused writes because of its disk */
 	/* auto_failover_report() has reported that clients are not served. */

@@ -139,7 +139,7 @@ own_fault(const struct trigger *t, const struct master_view *m, const struct tri
 	if (!core_holds(m->core, m->in) || !has_answered_as_master(m))
 		return TRIGGER_NONE;
 	*delay += CLIENTS_MS;
-	return f->blocked ? TRIGGER_CLIENTS_BLOCKED : TRIGGER_NONE;
+	return f->clients_fail ? TRIGGER_CLIENTS_BLOCKED : TRIGGER_NONE;
 }
 
 /* ---- on the other nodes ---- */

@@ -293,7 +293,7 @@ fence_translated(void)
 }
 
 void
-fence_port(int instance, uint16_t port, uint16_t to)
+fence_forward_port(int instance, uint16_t port, uint16_t to)
 {
 	entries[instance].port = port;
 	entries[instance].port_to = to;

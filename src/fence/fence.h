@@ -80,15 +80,15 @@ void fence_aside(void);
 bool fence_translated(void);
 
 /*
- * These add rules for load balancers with the next fence_make(). fence_port() forwards TCP for
- * `port` at any address of this host to port `to` at a virtual address of the instance; port 0
+ * These add rules for load balancers with the next fence_make(). fence_forward_port() forwards TCP
+ * for `port` at any address of this host to port `to` at a virtual address of the instance; port 0
  * turns that off. With fence_resets(), packets of established connections to a blocked address are
  * answered with a reset instead of being dropped.
  *
  * If the kernel refuses these rules, the tables are created without them, and fence_balanced()
  * returns false.
  */
-void fence_port(int instance, uint16_t port, uint16_t to);
+void fence_forward_port(int instance, uint16_t port, uint16_t to);
 void fence_resets(bool on);
 bool fence_balanced(void);
 

@@ -18,7 +18,7 @@ struct fence_instance {
 	const char *interface; /* owned by the caller, like the addresses */
 	const struct svip_addr *addr;
 	int n;
-	uint16_t port, port_to;              /* set by fence_port() */
+	uint16_t port, port_to;              /* set by fence_forward_port() */
 	const struct svip_ports *open_ports; /* set by fence_open_ports(); NULL: all */
 	svip_ms until;                       /* the end of the hold, as last requested */
 	/*

@@ -57,7 +57,7 @@ put_arp_elsewhere(struct nft_batch *b, const struct fence_tables *f)
 }
 
 static void
-put_ports(struct nft_batch *b, const struct fence_tables *f)
+put_forwarded_ports(struct nft_batch *b, const struct fence_tables *f)
 {
 	nft_put_port_chains(b);
 	for (const struct fence_instance *s = f->inst; s < f->inst + f->top; s++) {
@@ -122,7 +122,7 @@ put_table(struct nft_batch *b, enum nft_table t, const struct fence_tables *f,
 	if (t == NFT_INET && f->translated)
 		nft_put_translated(b);
 	if (t == NFT_INET && f->ports)
-		put_ports(b, f);
+		put_forwarded_ports(b, f);
 	if (t == NFT_INET && f->resets)
 		put_resets(b, f);
 	if (t == NFT_INET && f->closes)

@@ -21,7 +21,7 @@ struct fence_tables {
 	const struct fence_instance *inst; /* the entries with `used` set are fenced */
 	int top;
 	bool translated;     /* also fence connections that go through NAT */
-	bool ports, resets;  /* add the rules for fence_port() and fence_resets() */
+	bool ports, resets;  /* add the rules for fence_forward_port() and fence_resets() */
 	bool closes, delays; /* add those for fence_open_ports() and fence_delay_refusals() */
 	/* The table id in update packets; like `step`, only for updates by packets. */
 	uint64_t table;

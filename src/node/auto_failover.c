@@ -236,11 +236,12 @@ gather_clients(int instance, svip_ms now, struct trigger_facts *f)
 			continue;
 		f->vip_seen |= clients_served(found->word);
 		/* Ignore a node that has never reached the VIP: it may have no route. */
-		f->blocked |= found->ever && found->failures >= CLIENTS_SURE &&
-		              (found->word == CLIENTS_SILENT || found->word == CLIENTS_REFUSED ||
-		                  found->word == CLIENTS_UNREACHABLE);
+		f->clients_fail |=
+		    found->ever && found->failures >= CLIENTS_SURE &&
+		    (found->word == CLIENTS_SILENT || found->word == CLIENTS_REFUSED ||
+		        found->word == CLIENTS_UNREACHABLE);
 	}
-	f->blocked &= !f->vip_seen && !movers_at_work(instance);
+	f->clients_fail &= !f->vip_seen && !movers_at_work(instance);
 	slot->auto_failover.vip_never_reached =
 	    !all->own.ever &&
 	    (slot->auto_failover.vip_never_reached || all->own.failures >= CLIENTS_SURE);

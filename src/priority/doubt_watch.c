@@ -58,7 +58,7 @@ has_peer_with(int instance, unsigned flags, unsigned without)
 bool
 doubt_watch_is_offered(int instance)
 {
-	return has_peer_with(instance, TARGET_LOSS_STALE, 0);
+	return has_peer_with(instance, TARGET_LOSS_DOUBT, 0);
 }
 
 /* ---- the local Redis ---- */
@@ -166,7 +166,7 @@ is_under_control(unsigned flags)
 {
 	if ((flags & (TARGET_CONFIG_DENIED | TARGET_CONFIG_RENAMED)) != 0)
 		return false;
-	return (flags & (TARGET_LOSS_STALE | TARGET_LOSS_BLOCKED)) != 0;
+	return (flags & (TARGET_LOSS_DOUBT | TARGET_LOSS_BLOCKED)) != 0;
 }
 
 static struct doubt_copy
@@ -205,7 +205,7 @@ read_copies(const struct master_view *m, struct doubt_copy copy[COPIES])
 	}
 	/* Behind NAT, a Redis that seems to be on no node may be that of a peer which yields. */
 	if (stranger->promotable &&
-	    !has_peer_with(m->instance, TARGET_LOSS_STALE, TARGET_LOSS_BLOCKED))
+	    !has_peer_with(m->instance, TARGET_LOSS_DOUBT, TARGET_LOSS_BLOCKED))
 		copy[STRANGER] = (struct doubt_copy){
 			.runs = true, .unblockable = true, .data.at.offset = stranger->listed_offset
 		};

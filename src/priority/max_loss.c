@@ -185,11 +185,11 @@ max_loss_adopt(
 	if (b->within || !max_loss_exceeds(lack, limit_ms) || (b->futile && !lack->everything))
 		return;
 	/* Each node finds a lower bound, so report the greatest recent one. */
-	if (!b->behind || lack->ms >= b->lack.ms || now - b->measured > HEARD_MS) {
+	if (!b->is_required || lack->ms >= b->lack.ms || now - b->measured > HEARD_MS) {
 		b->lack = *lack;
 		b->measured = now;
 	}
-	b->behind = b->proven = true;
+	b->is_required = b->proven = true;
 	b->limit_ms = limit_ms;
 	b->follows_since = 0;
 }
@@ -286,24 +286,24 @@ max_loss_judge(struct max_loss_block *b, struct timeline *log, const struct mast
 
 	/* 2. End the block if its reason is gone. */
 	if (may_end_block(b, log, m, d, limit_ms, now))
-		b->behind = b->proven = false;
+		b->is_required = b->proven = false;
 	b->lost_to = log->lost_to;
 
 	/* 3. Begin one if the Redis lacks too much, even if one has just ended. */
 	max_loss_adopt(b, &lack, limit_ms, now);
 
 	/* 4. Report a lack only for a block, and only while it may exceed the limit. */
-	if (b->within || !b->behind)
+	if (b->within || !b->is_required)
 		b->lack = (struct max_loss_lack){ .ms = 0 };
 
 	/* 5. A replica that is in step cannot exceed the limit soon. */
-	b->calm = d->linked && !b->behind && lack.ms <= TIMELINE_LAG_MS;
+	b->calm = d->linked && !b->is_required && lack.ms <= TIMELINE_LAG_MS;
 }
 
 void
 max_loss_add_doubt(struct max_loss_block *b, svip_ms limit_ms)
 {
-	b->behind = true;
+	b->is_required = true;
 	b->calm = false;
 	b->limit_ms = limit_ms;
 }

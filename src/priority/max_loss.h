@@ -71,7 +71,7 @@ bool max_loss_exceeds(const struct max_loss_lack *, svip_ms limit_ms);
 
 /* All zero: it is not. */
 struct max_loss_block {
-	bool behind;               /* it has lacked too much, and has not caught up since */
+	bool is_required;          /* it has lacked too much, or may have, and has not caught up */
 	svip_ms limit_ms;          /* the limit that it has exceeded */
 	struct max_loss_lack lack; /* all zero if only an earlier svipd process knew that */
 	svip_ms measured;          /* when `lack` was found */

@@ -35,8 +35,8 @@ struct max_loss_status {
 		 */
 		uint16_t lacks_s;
 		/* With `beyond`: a node was stopped, so that is a doubt and no proof. */
-		bool stale;
-		bool shared; /* with `stale`: it was another node */
+		bool doubts;
+		bool shared; /* with `doubts`: it was another node */
 		/* With `master_down`: that Redis has been compared with the others. */
 		bool has_copy;
 		uint64_t keys, least_offset; /* of that copy; the offset is 0 if unknown */

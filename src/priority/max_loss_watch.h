@@ -21,7 +21,7 @@ struct max_loss_watch {
 	svip_ms shared;              /* when the peers were last sent that */
 	enum durability master_disk; /* what the master was last known to persist */
 	struct max_loss_snapshot snapshot;
-	bool released;
+	bool was_unblocked;
 	bool refused; /* Redis has answered the last INFO with an error */
 	/* What this node knows about the Redis of each peer. */
 	struct max_loss_peer {
@@ -47,9 +47,9 @@ svip_ms max_loss_watch_poll_ms(int instance);
 bool max_loss_watch_blocks(int instance);
 
 /* Returns true if a block has ended while the master was down, and none has answered since. */
-bool max_loss_watch_released(int instance);
+bool max_loss_watch_was_unblocked(int instance);
 
-/* Returns what the next svipd process must know of the local Redis (stale_list.h). */
+/* Returns what the next svipd process must know of the local Redis (doubt_store.h). */
 struct doubt_note max_loss_watch_make_note(int instance);
 
 /* Continues what an earlier svipd process has stored: a block, or a note. */

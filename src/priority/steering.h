@@ -59,7 +59,7 @@ const char *steering_unable(int instance, int node);
  * those of FILE.priorities, where the original values are saved, and of FILE.stale. Each is NULL if
  * that file does not exist.
  */
-void steering_start(const char *priorities_path, const char *stale_path);
+void steering_start(const char *priorities_path, const char *doubts_path);
 /* Takes the steps that are due. Call it with each heartbeat, and when svipd begins to stop. */
 void steering_tick(void);
 void steering_soon(void); /* has the event loop do that at once */

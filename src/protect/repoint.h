@@ -17,8 +17,8 @@ struct repoint {
 	uint64_t named; /* the master that a majority reports */
 	/* One that a Sentinel has named before; 0 once the local Redis follows the present one. */
 	uint64_t former;
-	/* The attempts to point it at the master of one epoch. All zero: none is needed. */
 	svip_ms next_demotion; /* for a block by max-data-loss, none is sent before this */
+	/* The attempts to point it at the master of one epoch. All zero: none is needed. */
 	struct repair {
 		uint64_t epoch;
 		bool demotes;

@@ -75,7 +75,7 @@ set_fence(const struct context *d, int instance)
 {
 	const struct set_instance *conf = d->slot[instance].conf;
 
-	fence_port(instance, conf->fenced_port, conf->redis.port);
+	fence_forward_port(instance, conf->fenced_port, conf->redis.port);
 	fence_resets(d->set->fence_resets);
 }
 

@@ -55,7 +55,7 @@ server_new(struct sentinels *set, const struct svip_host *host)
 	svip_host_text(host, s->text);
 	s->numeric = svip_host_addr(host, &s->addr[0]);
 	s->n_addrs = s->numeric ? 1 : 0;
-	s->stale = !s->numeric;
+	s->must_resolve = !s->numeric;
 	s->looked_up = s->replied = s->hinted = s->lagged = s->pinged = SVIP_LONG_AGO;
 	s->name.again = SVIP_LONG_AGO;
 	sentinel_poll_init(s);
@@ -147,7 +147,7 @@ sentinel_renew(struct sentinels *set, int sentinel)
 {
 	struct server *s = set->server[sentinel];
 
-	s->stale = !s->numeric;
+	s->must_resolve = !s->numeric;
 	for (struct query *q = s->query; q < s->query + QUERIES; q++) {
 		if (!q->keep.up)
 			continue;

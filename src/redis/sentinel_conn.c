@@ -69,7 +69,7 @@ on_resolved(void *ctx, const struct svip_addr *list, int n, const char *why)
 		add_address(s, &list[i]);
 	}
 	s->good = 0;
-	s->stale = false;
+	s->must_resolve = false;
 	s->name.again = SVIP_LONG_AGO;
 	if (!first)
 		return;
@@ -101,7 +101,7 @@ sentinel_where(struct rkeep *k, struct rconn_conf *conf)
 {
 	struct server *s = k->ctx;
 
-	if (s->stale)
+	if (s->must_resolve)
 		look_up(s);
 	if (s->n_addrs == 0)
 		return false;
@@ -123,7 +123,7 @@ sentinel_where_failed(struct rkeep *k, bool was_up)
 	 * connections.
 	 */
 	if (k->failures >= s->n_addrs + was_up)
-		s->stale = !s->numeric;
+		s->must_resolve = !s->numeric;
 }
 
 /* ---- identity ---- */

@@ -119,8 +119,8 @@ struct server {
 	struct resolver *resolver;
 	int n_addrs;
 	struct svip_addr addr[RESOLVER_ADDRESSES_MAX];
-	int good;   /* index of the address that worked last */
-	bool stale; /* look the name up again */
+	int good;          /* index of the address that worked last */
+	bool must_resolve; /* look the name up again */
 	svip_ms looked_up;
 	char lookup_error[REPLY_TEXT_MAX]; /* empty: none */
 	struct name_check name;

@@ -25,7 +25,7 @@ enum target_flag {
 	TARGET_LOSS_BLOCKED = 1 << 9,
 	/* It is blocked, or was so lately that the Sentinels may still list the priority 0. */
 	TARGET_LOSS_LISTED = 1 << 14,
-	TARGET_LOSS_STALE = 1 << 13,  /* a master may have gone on without it: priority/doubt.h */
+	TARGET_LOSS_DOUBT = 1 << 13,  /* a master may have gone on without it: priority/doubt.h */
 	TARGET_LOSS_SHARED = 1 << 15, /* that doubt comes from the stop of another node */
 
 	/* readiness/readiness_watch.c sets these. Neither masterauth flag: that is unknown. */

@@ -48,7 +48,7 @@ TABLE(find_successor, start_unsampled, make_plan())
 	    (handover.opt.demoted = true, known.master.needed = make_position(901)), !result);
 	ROW(3, "it was not demoted", USUAL, !result);
 	ROW(4, "an operator forces it", force(HANDOVER_OPERATOR), result);
-	ROW(4, "a block has ended", known.master.released = true, result);
+	ROW(4, "a block has ended", known.master.was_unblocked = true, result);
 	ROW(4, "a stop forces it", force(HANDOVER_STOPPING), !result);
 	ROW(4, "nobody has accepted a loss", USUAL, !result);
 }
@@ -104,7 +104,7 @@ TABLE(plan_for_dead_master, start_dead, (make_plan(), made.plan.verdict))
 	ROW(2, "the links have expired", expire_links(), result == PLAN_NO_REPLICA);
 	ROW(2, "an operator accepts that", (expire_links(), force(HANDOVER_OPERATOR)),
 	    result == PLAN_STEER);
-	ROW(2, "a block has ended", (expire_links(), known.master.released = true),
+	ROW(2, "a block has ended", (expire_links(), known.master.was_unblocked = true),
 	    result == PLAN_STEER);
 	ROW(3, "one replica has more", set_offsets(900, 950),
 	    result == PLAN_GO && made.plan.target == 1);
@@ -116,7 +116,8 @@ TABLE(plan_for_dead_master, start_dead, (make_plan(), made.plan.verdict))
 	ROW(4, "the best is cut off, and the other has enough", cut_off_best_replica(),
 	    result == PLAN_GO && made.plan.target == 0);
 	ROW(4, "the other has too little, but any loss is accepted",
-	    (cut_off_best_replica(), known.master.needed.offset++, known.master.released = true),
+	    (cut_off_best_replica(), known.master.needed.offset++,
+	        known.master.was_unblocked = true),
 	    result == PLAN_PASSES_OVER);
 }
 

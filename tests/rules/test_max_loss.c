@@ -21,7 +21,7 @@ start(void)
 		timeline_add(&timeline, EPOCH, &(struct position){ LINEAGE, (uint64_t)at }, at);
 	view = (struct master_view){ .majority = true, .epoch = EPOCH, .well = true, .alive = NOW };
 	data = (struct dataset){ .at = { LINEAGE, NOW - LIMIT_MS / 2 }, .keys = KEYS };
-	block = (struct max_loss_block){ .behind = true,
+	block = (struct max_loss_block){ .is_required = true,
 		.within = true,
 		.limit_ms = LIMIT_MS,
 		.lack.ms = 2 * LIMIT_MS,
@@ -89,13 +89,13 @@ catch_up(void)
 }
 
 TABLE(max_loss_judge, start,
-    (max_loss_judge(&block, &timeline, &view, &data, LIMIT_MS, NOW), block.behind))
+    (max_loss_judge(&block, &timeline, &view, &data, LIMIT_MS, NOW), block.is_required))
 {
 	ROW(1, "it has come within the limit", block.within = false, block.within);
 	ROW(2, "it has caught up", data.at.offset = NOW, !result);
 	ROW(2, "writes have been discarded", timeline.lost_to = NOW,
 	    !result && block.lost_to == NOW);
-	ROW(3, "it lacks too much", (block.behind = false, fall_behind()), result);
+	ROW(3, "it lacks too much", (block.is_required = false, fall_behind()), result);
 	ROW(3, "it does so even without the discarded writes",
 	    (fall_behind(), timeline.lost_from = NOW - 1000, timeline.lost_to = NOW), result);
 	ROW(4, "it is within the limit", USUAL, result && block.lack.ms == 0);
@@ -104,7 +104,7 @@ TABLE(max_loss_judge, start,
 	    !result && !block.within && block.lack.ms == 0);
 	ROW(5, "it is in step", catch_up(), block.calm);
 	ROW(5, "its link has just broken", (catch_up(), data.linked = false), !block.calm);
-	ROW(5, "it lags within the limit", (data.linked = true, block.behind = false),
+	ROW(5, "it lags within the limit", (data.linked = true, block.is_required = false),
 	    !result && !block.calm);
 	ROW(5, "it is blocked, and cannot be measured",
 	    (timeline = (struct timeline){ 0 }, data.linked = true), result && !block.calm);

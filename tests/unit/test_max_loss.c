@@ -27,7 +27,7 @@ setup(void **state)
 		timeline_add(&timeline, EPOCH, &(struct position){ A, (uint64_t)at }, at);
 	master =
 	    (struct master_view){ .majority = true, .epoch = EPOCH, .well = true, .alive = END };
-	block = (struct max_loss_block){ .behind = false };
+	block = (struct max_loss_block){ .is_required = false };
 	replica = (struct dataset){ .at = { A, END }, .keys = 9 };
 	return 0;
 }
@@ -36,7 +36,7 @@ static bool
 blocks_at(svip_ms now)
 {
 	max_loss_judge(&block, &timeline, &master, &replica, BOUND_MS, now);
-	return block.behind;
+	return block.is_required;
 }
 
 static bool
@@ -120,7 +120,7 @@ within_the_limit_a_block_ends_only_for_a_dead_master_or_a_higher_limit(void **st
 	assert_false(blocks_with_lag(1000));
 	assert_true(blocks_with_lag(12000));
 	max_loss_judge(&block, &timeline, &master, &replica, 15000, END);
-	assert_false(block.behind);
+	assert_false(block.is_required);
 	master.down = true;
 	assert_true(blocks_with_lag(12000));
 	assert_false(blocks_with_lag(4000));
@@ -161,7 +161,7 @@ a_peer_cannot_block_a_replica_that_is_seen_within_the_limit(void **state)
 {
 	assert_false(blocks_with_lag(0));
 	max_loss_adopt(&block, &(struct max_loss_lack){ .ms = 9000 }, BOUND_MS, END);
-	assert_false(block.behind);
+	assert_false(block.is_required);
 }
 
 static void

@@ -209,7 +209,7 @@ surveyed(unsigned *blocks)
 			word = "unknown";
 		} else if (!a->ready) {
 			assert_true(a->text[0] != '\0' && a->advice[0] != '\0');
-			*blocks = a->blocks;
+			*blocks = a->prevents;
 			return cause_code_word(a->cause);
 		}
 	}
@@ -218,11 +218,11 @@ surveyed(unsigned *blocks)
 
 #define SURVEY(change, word, what)                                                                 \
 	do {                                                                                       \
-		unsigned blocks;                                                                   \
+		unsigned prevents;                                                                 \
 		healthy(0);                                                                        \
 		change;                                                                            \
-		assert_string_equal(surveyed(&blocks), word);                                      \
-		assert_int_equal(blocks, what);                                                    \
+		assert_string_equal(surveyed(&prevents), word);                                    \
+		assert_int_equal(prevents, what);                                                  \
 	} while (0)
 
 static void
@@ -234,21 +234,21 @@ a_remaining_sentinel_must_be_able_to_win_an_election(void **state)
 	assert_int_equal(survey.in_sync, 2);
 	SURVEY(s->monitor.down_after_ms = 9000, "ready", 0);
 	assert_int_equal(survey.down_after_ms, 9000);
-	SURVEY(ALL(monitor.quorum = 3), "sentinel-quorum", BLOCKS_TAKEOVER);
+	SURVEY(ALL(monitor.quorum = 3), "sentinel-quorum", PREVENTS_TAKEOVER);
 	SURVEY(s->monitor.quorum = 3, "ready", 0);
-	SURVEY((ALL(voters = 4), ALL(unreached = &host[1])), "sentinel-votes", BLOCKS_TAKEOVER);
-	SURVEY(
-	    (ALL(voters = 1), ALL(reached = 1), ALL(remaining = 1)), "sentinel-votes", BLOCKS_BOTH);
-	SURVEY(s->tilt = true, "sentinel-tilt", BLOCKS_TAKEOVER);
+	SURVEY((ALL(voters = 4), ALL(unreached = &host[1])), "sentinel-votes", PREVENTS_TAKEOVER);
+	SURVEY((ALL(voters = 1), ALL(reached = 1), ALL(remaining = 1)), "sentinel-votes",
+	    PREVENTS_BOTH);
+	SURVEY(s->tilt = true, "sentinel-tilt", PREVENTS_TAKEOVER);
 	SURVEY(f.sentinel[0].tilt = true, "ready", 0);
-	SURVEY(ALL(tilt = true), "sentinel-tilt", BLOCKS_BOTH);
-	SURVEY((s->confirms = false, s->names = NULL), "sentinel-majority", BLOCKS_TAKEOVER);
-	SURVEY((s->confirms = false, s->names = &host[2]), "sentinel-disagrees", BLOCKS_TAKEOVER);
+	SURVEY(ALL(tilt = true), "sentinel-tilt", PREVENTS_BOTH);
+	SURVEY((s->confirms = false, s->names = NULL), "sentinel-majority", PREVENTS_TAKEOVER);
+	SURVEY((s->confirms = false, s->names = &host[2]), "sentinel-disagrees", PREVENTS_TAKEOVER);
 	SURVEY((f.sentinel[0].confirms = false, f.sentinel[0].sees_down = true),
 	    "sentinel-disagrees", 0);
 	SURVEY(s->node = 1, "sentinel-placement", 0);
-	SURVEY(
-	    strcpy(s->monitor.failover_state, "wait_promotion"), "failover-stuck", BLOCKS_HANDOVER);
+	SURVEY(strcpy(s->monitor.failover_state, "wait_promotion"), "failover-stuck",
+	    PREVENTS_HANDOVER);
 	SURVEY((s->voted = 1, f.tried_ms = 1000), "failover-delayed", 0);
 	assert_int_equal(survey.delay_ms, 119000);
 	SURVEY((s->voted = 1, f.tried_ms = 120000), "ready", 0);
@@ -265,33 +265,33 @@ a_remaining_sentinel_must_be_able_to_win_an_election(void **state)
 static void
 the_survey_tells_a_lost_reserve_from_a_lost_failover(void **state)
 {
-	SURVEY(f.replica[1].offset = 99, "replica-behind", BLOCKS_HANDOVER);
-	SURVEY(f.n_replicas = 0, "replica-behind", BLOCKS_BOTH);
+	SURVEY(f.replica[1].offset = 99, "replica-behind", PREVENTS_HANDOVER);
+	SURVEY(f.n_replicas = 0, "replica-behind", PREVENTS_BOTH);
 	SURVEY((f.replica[1].offset = f.stalled = 99, f.replica[1].acknowledges = true),
-	    "replica-stalled", BLOCKS_HANDOVER);
+	    "replica-stalled", PREVENTS_HANDOVER);
 	assert_non_null(strstr(survey.aspect[READINESS_REPLICAS].advice, "«ping -M do -s 1472 "));
 	assert_non_null(strstr(survey.aspect[READINESS_REPLICAS].advice, "MTU"));
-	SURVEY(f.replica[1].offset = f.stalled = 99, "replica-behind", BLOCKS_HANDOVER);
+	SURVEY(f.replica[1].offset = f.stalled = 99, "replica-behind", PREVENTS_HANDOVER);
 	SURVEY((f.n_replicas = 1, ALL(replica[1].linked = false)), "replica-behind", 0);
 	SURVEY((f.n_replicas = 1, ALL(replica[1].down = true)), "ready", 0);
 	SURVEY((f.n_replicas = 1, ALL(replica[1].priority = 0)), "ready", 0);
-	SURVEY((f.n_replicas = 1, ALL(replica[0].priority = 200)), "replica-behind", BLOCKS_BOTH);
-	SURVEY(ALL(n_replicas = 0), "no-replica", BLOCKS_BOTH);
+	SURVEY((f.n_replicas = 1, ALL(replica[0].priority = 200)), "replica-behind", PREVENTS_BOTH);
+	SURVEY(ALL(n_replicas = 0), "no-replica", PREVENTS_BOTH);
 	SURVEY((ALL(n_replicas = 0), ALL(hidden = true)), "ready", 0);
-	SURVEY(f.min_replicas = f.good_replicas = 2, "min-replicas", BLOCKS_TAKEOVER);
-	SURVEY(f.node[1].unfit = "maintenance is on there", "node-unfit", BLOCKS_BOTH);
+	SURVEY(f.min_replicas = f.good_replicas = 2, "min-replicas", PREVENTS_TAKEOVER);
+	SURVEY(f.node[1].unfit = "maintenance is on there", "node-unfit", PREVENTS_BOTH);
 	assert_true(survey.aspect[READINESS_REPLICAS].note);
 	SURVEY((f.node[1].unfit = "maintenance is on there", ALL(replica[1].run_id = 1)),
-	    "node-unfit", BLOCKS_TAKEOVER);
+	    "node-unfit", PREVENTS_TAKEOVER);
 	SURVEY((f.node[1].unfit = "maintenance is on there", ALL(replica[1].run_id = 1),
 	           f.automatic = true),
 	    "ready", 0);
 	SURVEY((f.n_replicas = 1, ALL(replica[0].priority = 200), ALL(replica[0].run_id = 1),
 	           f.automatic = true),
 	    "replica-behind", 0);
-	SURVEY((ALL(n_replicas = 0), ALL(confirms = false)), "no-replica", BLOCKS_BOTH);
+	SURVEY((ALL(n_replicas = 0), ALL(confirms = false)), "no-replica", PREVENTS_BOTH);
 	SURVEY((f.missing_command = "CONFIG", f.command_disabled = true), "redis-command",
-	    BLOCKS_BOTH);
+	    PREVENTS_BOTH);
 }
 
 static void
@@ -299,16 +299,16 @@ refused_writes_are_found_by_state_or_by_errors(void **state)
 {
 	SURVEY((f.writes.maxmemory = 1, f.writes.used_memory = 2), "ready", 0);
 	SURVEY((f.writes.maxmemory = 1, f.writes.used_memory = 2, f.writes.noeviction = true),
-	    "writes-oom", BLOCKS_WRITES);
+	    "writes-oom", PREVENTS_WRITES);
 	SURVEY((f.writes.used_memory = 2, f.writes.noeviction = true), "ready", 0);
-	SURVEY(f.refusing[REFUSAL_OOM] = true, "writes-oom", BLOCKS_WRITES);
-	SURVEY(f.writes.aof_error = true, "writes-misconf", BLOCKS_WRITES);
+	SURVEY(f.refusing[REFUSAL_OOM] = true, "writes-oom", PREVENTS_WRITES);
+	SURVEY(f.writes.aof_error = true, "writes-misconf", PREVENTS_WRITES);
 	assert_non_null(strstr(survey.aspect[READINESS_WRITES].advice, "A disk was full"));
-	SURVEY(f.refusing[REFUSAL_NOREPLICAS] = true, "writes-min-replicas", BLOCKS_WRITES);
+	SURVEY(f.refusing[REFUSAL_NOREPLICAS] = true, "writes-min-replicas", PREVENTS_WRITES);
 	SURVEY(f.refusing[REFUSAL_NOREPLICAS] = f.recovering = true, "ready", 0);
 	SURVEY((f.refusing[REFUSAL_NOREPLICAS] = true, f.min_replicas = 1, f.good_replicas = 2),
 	    "ready", 0);
-	SURVEY(f.min_replicas = 1, "writes-min-replicas", BLOCKS_WRITES);
+	SURVEY(f.min_replicas = 1, "writes-min-replicas", PREVENTS_WRITES);
 }
 
 static void
@@ -339,8 +339,8 @@ a_stalled_replica_that_sentinel_prefers_blocks_a_takeover(void **state)
 	(f.replica[1].offset = f.stalled = 99, f.replica[1].acknowledges = true,                   \
 	    ALL(replica[1].priority = 50), ALL(replica[0].run_id = 1), f.automatic = true)
 	SURVEY(STALLED, "replica-stalled", 0);
-	SURVEY(
-	    (STALLED, f.node[1].unsteerable = "CONFIG is renamed"), "replica-stalled", BLOCKS_BOTH);
+	SURVEY((STALLED, f.node[1].unsteerable = "CONFIG is renamed"), "replica-stalled",
+	    PREVENTS_BOTH);
 }
 
 static void
@@ -362,15 +362,15 @@ a_failover_that_waits_for_a_dead_host_is_no_alarm(void **state)
 
 #define FINISHING                                                                                  \
 	(strcpy(s->monitor.failover_state, "reconf_slaves"), s->monitor.down_after_ms = 30000)
-	SURVEY(FINISHING, "failover-stuck", BLOCKS_HANDOVER);
+	SURVEY(FINISHING, "failover-stuck", PREVENTS_HANDOVER);
 	assert_true(found->settle_ms < 30000);
-	SURVEY((FINISHING, s->dead = 1), "failover-stuck", BLOCKS_HANDOVER);
+	SURVEY((FINISHING, s->dead = 1), "failover-stuck", PREVENTS_HANDOVER);
 	assert_true(found->settle_ms > 30000);
 	assert_non_null(strstr(found->text, "has promoted the new master"));
-	SURVEY((FINISHING, s->replica[1].pong_ms = 6000), "failover-stuck", BLOCKS_HANDOVER);
+	SURVEY((FINISHING, s->replica[1].pong_ms = 6000), "failover-stuck", PREVENTS_HANDOVER);
 	assert_true(found->settle_ms > 30000);
 	SURVEY((FINISHING, f.sentinel[2].confirms = false, f.sentinel[2].names = NULL),
-	    "sentinel-majority", BLOCKS_TAKEOVER);
+	    "sentinel-majority", PREVENTS_TAKEOVER);
 }
 
 static void
@@ -381,11 +381,11 @@ what_would_stop_a_handover_is_reported_beforehand(void **state)
 	EXPECT((f.missing_command = "CONFIG", f.command_disabled = true), "redis-command",
 	    "redis-command");
 	EXPECT(f.missing_command = "CONFIG", "ready", "ready");
-	SURVEY(s->monitor.quorum = 4, "sentinel-unready", BLOCKS_HANDOVER);
-	SURVEY(s->voters = 6, "sentinel-unready", BLOCKS_HANDOVER);
-	SURVEY(s->replica[1].master = true, "sentinel-unready", BLOCKS_HANDOVER);
+	SURVEY(s->monitor.quorum = 4, "sentinel-unready", PREVENTS_HANDOVER);
+	SURVEY(s->voters = 6, "sentinel-unready", PREVENTS_HANDOVER);
+	SURVEY(s->replica[1].master = true, "sentinel-unready", PREVENTS_HANDOVER);
 	SURVEY((f.min_replicas = f.good_replicas = 2, f.demote_refused = true), "min-replicas",
-	    BLOCKS_BOTH);
+	    PREVENTS_BOTH);
 }
 
 static void
@@ -396,9 +396,9 @@ what_the_other_nodes_report_counts(void **state)
 	    strstr(survey.aspect[READINESS_COMMANDS].text, "on 10.0.0.13 has no CONFIG"));
 	EXPECT(f.node[1].refuses_clients = true, "node-unfit", "node-unfit");
 	SURVEY((f.node[0].accepts_clients = f.node[1].refuses_clients = true), "node-unfit",
-	    BLOCKS_BOTH);
+	    PREVENTS_BOTH);
 	/* No node is known to be better, so a handover would go on. */
-	SURVEY(f.node[1].refuses_clients = true, "node-unfit", BLOCKS_TAKEOVER);
+	SURVEY(f.node[1].refuses_clients = true, "node-unfit", PREVENTS_TAKEOVER);
 	SURVEY((f.node[1].refuses_clients = true, ALL(replica[0].priority = 200)), "ready", 0);
 }
 
@@ -407,11 +407,11 @@ a_master_that_cannot_pause_cannot_hand_over(void **state)
 {
 	EXPECT(f.writes.cannot_pause = true, "cannot-pause", "ready");
 	EXPECT(f.pause_error = "NOPERM", "cannot-pause", "ready");
-	SURVEY(f.writes.cannot_pause = f.hold_writes = true, "cannot-pause", BLOCKS_HANDOVER);
+	SURVEY(f.writes.cannot_pause = f.hold_writes = true, "cannot-pause", PREVENTS_HANDOVER);
 	assert_false(survey.aspect[READINESS_COMMANDS].note);
-	SURVEY((f.writes.cannot_pause = true, f.holds = false), "cannot-pause", BLOCKS_HANDOVER);
+	SURVEY((f.writes.cannot_pause = true, f.holds = false), "cannot-pause", PREVENTS_HANDOVER);
 	assert_true(survey.aspect[READINESS_COMMANDS].note);
-	SURVEY(f.pause_error = "NOPERM", "cannot-pause", BLOCKS_HANDOVER);
+	SURVEY(f.pause_error = "NOPERM", "cannot-pause", PREVENTS_HANDOVER);
 	SURVEY((f.pause_error = "NOPERM", f.holds = false), "cannot-pause", 0);
 }
 

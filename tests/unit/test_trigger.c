@@ -312,7 +312,7 @@ static void
 futile_failovers_back_off_ever_longer(void **state)
 {
 	start(0);
-	f.blocked = true;
+	f.clients_fail = true;
 	assert_in_range(asks(10000), 3500, 3600);
 	for (int i = 0; i < 3; i++) {
 		trigger_requested(&t, &(struct trigger_request){ t.kind, 0, epoch++, now });

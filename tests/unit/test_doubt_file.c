@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "priority/stale_file.h"
+#include "priority/doubt_file.h"
 
 #define VERSION_1 "# svipd 1: masters that may have gone on without this host\nmymaster\ncache\n"
 #define FACTS "\0# svipd 2: kind, epoch, replication id, offset, keys\n"
@@ -16,19 +16,19 @@
 #define SECOND "shared -1 0 0 none\n"
 #define parse(literal) parse_bytes(literal, sizeof(literal) - 1)
 
-static struct stale_entry entry[SVIP_INSTANCES_MAX];
-static char text[STALE_FILE_MAX];
+static struct doubt_entry entry[SVIP_INSTANCES_MAX];
+static char text[DOUBT_FILE_MAX];
 
 static int
 parse_bytes(const char *bytes, size_t len)
 {
 	memset(entry, 0xff, sizeof(entry));
 	memcpy(text, bytes, len);
-	return stale_file_parse(text, len, entry);
+	return doubt_file_parse(text, len, entry);
 }
 
 static void
-assert_doubt_without_facts(const struct stale_entry *e, const char *name)
+assert_doubt_without_facts(const struct doubt_entry *e, const char *name)
 {
 	assert_string_equal(e->name, name);
 	assert_int_equal(e->note.kind, DOUBT_OWN);
@@ -54,7 +54,7 @@ version_2_is_written_as_it_was_read(void **state)
 	assert_int_equal(entry[0].note.past.at.offset, 48210937);
 	assert_int_equal(entry[1].note.kind, DOUBT_SHARED);
 	assert_true(entry[1].note.past.empty && !entry[1].note.past.knows_epoch);
-	assert_int_equal(stale_file_format(entry, 2, text), sizeof(file) - 1);
+	assert_int_equal(doubt_file_format(entry, 2, text), sizeof(file) - 1);
 	assert_memory_equal(text, file, sizeof(file) - 1);
 }
 
@@ -80,16 +80,16 @@ the_largest_file_fits(void **state)
 {
 	size_t len;
 
-	for (struct stale_entry *e = entry; e < entry + SVIP_INSTANCES_MAX; e++) {
-		*e = (struct stale_entry){
+	for (struct doubt_entry *e = entry; e < entry + SVIP_INSTANCES_MAX; e++) {
+		*e = (struct doubt_entry){
 			.note = { DOUBT_SHARED,
 			    { true, INT64_MAX, { UINT64_MAX, INT64_MAX }, true } }
 		};
 		memset(e->name, 'x', sizeof(e->name) - 1);
 	}
-	len = stale_file_format(entry, SVIP_INSTANCES_MAX, text);
+	len = doubt_file_format(entry, SVIP_INSTANCES_MAX, text);
 	assert_true(len < sizeof(text));
-	assert_int_equal(stale_file_parse(text, len, entry), SVIP_INSTANCES_MAX);
+	assert_int_equal(doubt_file_parse(text, len, entry), SVIP_INSTANCES_MAX);
 	assert_true(entry[SVIP_INSTANCES_MAX - 1].note.past.at.offset == INT64_MAX);
 }
 

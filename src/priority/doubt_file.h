@@ -11,32 +11,32 @@
  * The kind is "own" or "shared", and the keys are "some" or "none". An unknown epoch is -1, and an
  * unknown id 0. A reader of version 1 stops at the NUL, so a downgrade keeps the doubt.
  */
-#ifndef PRIORITY_STALE_FILE_H
-#define PRIORITY_STALE_FILE_H
+#ifndef PRIORITY_DOUBT_FILE_H
+#define PRIORITY_DOUBT_FILE_H
 
 #include <stddef.h>
 
 #include "doubt.h"
 
 enum {
-	STALE_FILE_LINE_MAX = 80, /* of a heading, and of the facts about one master */
-	STALE_FILE_MAX =
-	    2 * STALE_FILE_LINE_MAX + SVIP_INSTANCES_MAX * (SVIP_NAME_MAX + STALE_FILE_LINE_MAX),
+	DOUBT_FILE_LINE_MAX = 80, /* of a heading, and of the facts about one master */
+	DOUBT_FILE_MAX =
+	    2 * DOUBT_FILE_LINE_MAX + SVIP_INSTANCES_MAX * (SVIP_NAME_MAX + DOUBT_FILE_LINE_MAX),
 };
 
-struct stale_entry {
+struct doubt_entry {
 	char name[SVIP_NAME_MAX];
 	struct doubt_note note;
 };
 
 /* Writes version 2, and returns its length. That is 0 without entries. */
-size_t stale_file_format(const struct stale_entry *, int n, char out[STALE_FILE_MAX]);
+size_t doubt_file_format(const struct doubt_entry *, int n, char out[DOUBT_FILE_MAX]);
 
 /*
  * Reads either version, and returns the number of entries; -1 for another format. The text is
  * changed, and needs room for a NUL after its `len` bytes. A master whose facts are missing or
  * damaged keeps its doubt, without them.
  */
-int stale_file_parse(char *text, size_t len, struct stale_entry out[SVIP_INSTANCES_MAX]);
+int doubt_file_parse(char *text, size_t len, struct doubt_entry out[SVIP_INSTANCES_MAX]);
 
 #endif

@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The notes of a stop (doubt.h), in FILE.stale. The file exists only while there are any. */
-#ifndef PRIORITY_STALE_LIST_H
-#define PRIORITY_STALE_LIST_H
+#ifndef PRIORITY_DOUBT_STORE_H
+#define PRIORITY_DOUBT_STORE_H
 
 #include "doubt.h"
 #include "store_sync.h"
 
 /* Loads the list, if path is not NULL. stored() is called after each attempt to write the file. */
-void stale_list_start(const char *path, void (*stored)(void));
+void doubt_store_start(const char *path, void (*stored)(void));
 
 /* Returns the note about that master; all zero if there is none. */
-struct doubt_note stale_list_get(const char *name);
+struct doubt_note doubt_store_get(const char *name);
 
 /* Puts the note into the list in memory. One of the kind DOUBT_NONE removes the name. */
-void stale_list_set(const char *name, const struct doubt_note *);
+void doubt_store_set(const char *name, const struct doubt_note *);
 
-enum store_sync_state stale_list_sync(void);
+enum store_sync_state doubt_store_sync(void);
 
 #endif

@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Keeps the list of notes, and has the control process write it. Must not decide on a doubt. */
-#include "stale_list.h"
+#include "doubt_store.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "conf/conf.h"
-#include "stale_file.h"
+#include "doubt_file.h"
 
-static struct stale_entry entry[SVIP_INSTANCES_MAX];
+static struct doubt_entry entry[SVIP_INSTANCES_MAX];
 static int n_entries;
-static char text[STALE_FILE_MAX];
-static struct store_sync file = { .what = STORE_STALE,
+static char text[DOUBT_FILE_MAX];
+static struct store_sync file = { .what = STORE_DOUBTS,
 	.name = "that the local Redis may be stale" };
 
-static struct stale_entry *
+static struct doubt_entry *
 find_entry(const char *name)
 {
 	for (int i = 0; i < n_entries; i++) {
@@ -25,9 +25,9 @@ find_entry(const char *name)
 }
 
 struct doubt_note
-stale_list_get(const char *name)
+doubt_store_get(const char *name)
 {
-	const struct stale_entry *e = find_entry(name);
+	const struct doubt_entry *e = find_entry(name);
 
 	return e != NULL ? e->note : (struct doubt_note){ .kind = DOUBT_NONE };
 }
@@ -41,9 +41,9 @@ is_same_note(const struct doubt_note *a, const struct doubt_note *b)
 }
 
 void
-stale_list_set(const char *name, const struct doubt_note *note)
+doubt_store_set(const char *name, const struct doubt_note *note)
 {
-	struct stale_entry *e = find_entry(name);
+	struct doubt_entry *e = find_entry(name);
 
 	if (e == NULL ? note->kind == DOUBT_NONE || n_entries == SVIP_INSTANCES_MAX
 	              : is_same_note(&e->note, note))
@@ -60,12 +60,12 @@ stale_list_set(const char *name, const struct doubt_note *note)
 static const char *
 format_list(size_t *len)
 {
-	*len = stale_file_format(entry, n_entries, text);
+	*len = doubt_file_format(entry, n_entries, text);
 	return text;
 }
 
 enum store_sync_state
-stale_list_sync(void)
+doubt_store_sync(void)
 {
 	return store_sync(&file);
 }
@@ -74,7 +74,7 @@ static void
 load_list(const char *path)
 {
 	long len = conf_slurp(path, text, sizeof(text) - 1, NULL);
-	int n = len > 0 ? stale_file_parse(text, (size_t)len, entry) : -1;
+	int n = len > 0 ? doubt_file_parse(text, (size_t)len, entry) : -1;
 
 	if (n == -1) {
 		log_warning(
@@ -87,7 +87,7 @@ load_list(const char *path)
 }
 
 void
-stale_list_start(const char *path, void (*stored)(void))
+doubt_store_start(const char *path, void (*stored)(void))
 {
 	file.format = format_list;
 	file.stored = stored;

@@ -3,10 +3,10 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "priority/stale_file.h"
+#include "priority/doubt_file.h"
 
 static bool
-is_same_entry(const struct stale_entry *a, const struct stale_entry *b)
+is_same_entry(const struct doubt_entry *a, const struct doubt_entry *b)
 {
 	const struct dataset_past *of_a = &a->note.past, *of_b = &b->note.past;
 
@@ -19,18 +19,18 @@ is_same_entry(const struct stale_entry *a, const struct stale_entry *b)
 int
 LLVMFuzzerTestOneInput(const uint8_t *in, size_t len)
 {
-	static struct stale_entry first[SVIP_INSTANCES_MAX], second[SVIP_INSTANCES_MAX];
-	static char text[STALE_FILE_MAX];
+	static struct doubt_entry first[SVIP_INSTANCES_MAX], second[SVIP_INSTANCES_MAX];
+	static char text[DOUBT_FILE_MAX];
 	int n;
 
 	if (len == 0 || len >= sizeof(text))
 		return 0;
 	memcpy(text, in, len);
-	n = stale_file_parse(text, len, first);
+	n = doubt_file_parse(text, len, first);
 	if (n <= 0)
 		return 0;
-	len = stale_file_format(first, n, text);
-	MUST(len < sizeof(text) && stale_file_parse(text, len, second) == n);
+	len = doubt_file_format(first, n, text);
+	MUST(len < sizeof(text) && doubt_file_parse(text, len, second) == n);
 	for (int i = 0; i < n; i++)
 		MUST(first[i].note.kind != DOUBT_NONE && is_same_entry(&first[i], &second[i]));
 	return 0;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Formats and parses FILE.stale. Must not do I/O, nor lose a doubt over a damaged line. */
-#include "stale_file.h"
+#include "doubt_file.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,14 +14,14 @@ format_facts(const struct doubt_note *note, char *out)
 {
 	const struct dataset_past *past = &note->past;
 
-	return snprintf(out, STALE_FILE_LINE_MAX, "%s %" PRId64 " %" PRIx64 " %" PRIu64 " %s\n",
+	return snprintf(out, DOUBT_FILE_LINE_MAX, "%s %" PRId64 " %" PRIx64 " %" PRIu64 " %s\n",
 	    note->kind == DOUBT_SHARED ? "shared" : "own",
 	    past->knows_epoch ? (int64_t)past->epoch : -1, past->at.replid, past->at.offset,
 	    past->empty ? "none" : "some");
 }
 
 size_t
-stale_file_format(const struct stale_entry *entry, int n, char out[STALE_FILE_MAX])
+doubt_file_format(const struct doubt_entry *entry, int n, char out[DOUBT_FILE_MAX])
 {
 	char *end;
 
@@ -63,7 +63,7 @@ count_lines(const char *text)
 }
 
 int
-stale_file_parse(char *text, size_t len, struct stale_entry out[SVIP_INSTANCES_MAX])
+doubt_file_parse(char *text, size_t len, struct doubt_entry out[SVIP_INSTANCES_MAX])
 {
 	char *facts, *line;
 	int n = 0;
@@ -75,7 +75,7 @@ stale_file_parse(char *text, size_t len, struct stale_entry out[SVIP_INSTANCES_M
 	while ((line = strsep(&text, "\n")) != NULL && n < SVIP_INSTANCES_MAX) {
 		if (line[0] == '\0')
 			continue;
-		out[n] = (struct stale_entry){ .note.kind = DOUBT_OWN };
+		out[n] = (struct doubt_entry){ .note.kind = DOUBT_OWN };
 		snprintf(out[n++].name, sizeof(out[0].name), "%s", line);
 	}
 	/* If a line has been added or removed, nothing shows whose facts these are. */
