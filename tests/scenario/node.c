@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "fence/fence.h"
 #include "os/log_sink.h"
 #include "os/script.h"
 #include "os/sysctl.h"
@@ -69,6 +70,16 @@ log_sink_put(int priority, const char *word, const char *line, const struct log_
 {
 	world_record("svipd.%c %s: %s", 'A' + this_host, word, line);
 	return true;
+}
+
+/* The ports are never closed here, but a story can see when a TLS port would be opened. */
+void
+fence_open_ports(int instance, const struct svip_ports *ports)
+{
+	int tls_port = world->redis[this_host].tls_port;
+
+	if (tls_port != 0 && svip_ports_has(ports, (uint16_t)tls_port))
+		world_record("host.%c opens the TLS port", 'A' + this_host);
 }
 
 /* The host's Redis is all that uses its memory. */

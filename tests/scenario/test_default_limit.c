@@ -104,6 +104,18 @@ SWEEP_BY(a_snapshot_without_an_offset_is_waited_for_only_if_it_is_the_newer_copy
 	BETWEEN(lost_writes(), 0, at == 0 ? 2600 : at == 1 ? 600 : 0);
 }
 
+STORY(a_limit_that_is_set_waits_even_for_an_older_snapshot_without_an_offset)
+{
+	start(.before = run_redis_6, .conf = "max-data-loss = 10s");
+	tell_redis(A, "SAVE");
+	run(30000);
+	lock_replicas_out(true);
+	run(25000);
+	power_off(A);
+	run(60000);
+	never(PROMOTION);
+}
+
 STORY(a_master_that_restarts_without_its_persistence_does_not_empty_blocked_replicas)
 {
 	start(.before = aof_everywhere);
@@ -176,6 +188,34 @@ SWEEP_BY(the_return_of_a_standby_undoes_no_edit_of_redis_conf, 0, 1, 1)
 	}
 	never(REWRITE);
 	CHECK(world->redis[C].file.new_password && is_left_as_found());
+}
+
+/* The new process has not counted the rewrite that has saved the 0. */
+STORY(a_saved_block_is_removed_from_redis_conf_after_a_restart_of_redis)
+{
+	start(.before = aof_everywhere);
+	lock_out(C, true);
+	expect(15000, BLOCK);
+	run(1000);
+	tell_redis(C, "CONFIG REWRITE");
+	restart_redis(C, 0);
+	run(5000);
+	CHECK(world->redis[C].file.priority == 0);
+	lock_out(C, false);
+	run(30000);
+	CHECK(is_left_as_found());
+}
+
+STORY(a_blocked_replica_that_an_operator_has_promoted_stays_a_master)
+{
+	start(.before = aof_everywhere);
+	lock_replicas_out(true);
+	run(25000);
+	power_off(A);
+	run(45000);
+	tell_redis(B, "REPLICAOF NO ONE");
+	run(20000);
+	never(DEMOTE);
 }
 
 SWEEP_BY(a_standby_that_is_ready_after_a_block_can_be_the_target, 0, 900, 150)

@@ -178,3 +178,17 @@ SWEEP_BY(a_master_is_asked_its_role_with_a_sample_and_a_replica_by_itself, 0, 1,
 	/* A replica is sampled only five times in that span, for max-data-loss. */
 	BETWEEN(count("svipd.B > redis.B: ROLE"), 10, 14 + 5);
 }
+
+/* The ports are updated at most every 100 ms, and this Redis restarts twice within that time. */
+STORY(the_ports_of_a_restarted_redis_are_open_before_the_vip_returns)
+{
+	start(.before = aof_everywhere);
+	for (int port = 6380; port <= 6381; port++) {
+		crash_redis(A);
+		expect(100, "host.A drops the VIP");
+		world->redis[A].tls_port = port;
+		start_redis(A, AOF, 0);
+		expect(100, "host.A opens the TLS port");
+		expect(100, "host.A takes the VIP");
+	}
+}

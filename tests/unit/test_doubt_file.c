@@ -8,7 +8,9 @@
 
 #include <cmocka.h>
 
+#include "conf_temp.h"
 #include "priority/doubt_file.h"
+#include "priority/doubt_store.h"
 
 #define VERSION_1 "# svipd 1: masters that may have gone on without this host\nmymaster\ncache\n"
 #define FACTS "\0# svipd 2: kind, epoch, replication id, offset, keys\n"
@@ -70,6 +72,15 @@ damaged_facts_lose_no_doubt(void **state)
 }
 
 static void
+every_master_in_a_stored_file_gets_its_doubt(void **state)
+{
+	doubt_store_start(temp_write("stale", VERSION_1, strlen(VERSION_1), 0600), NULL);
+	assert_int_equal(doubt_store_get("mymaster").kind, DOUBT_OWN);
+	assert_int_equal(doubt_store_get("cache").kind, DOUBT_OWN);
+	assert_int_equal(doubt_store_get("other").kind, DOUBT_NONE);
+}
+
+static void
 another_format_is_refused(void **state)
 {
 	assert_int_equal(parse("# svipd 3: something else\nmymaster\n"), -1);
@@ -100,9 +111,10 @@ main(void)
 		cmocka_unit_test(version_1_gives_doubts_without_facts),
 		cmocka_unit_test(version_2_is_written_as_it_was_read),
 		cmocka_unit_test(damaged_facts_lose_no_doubt),
+		cmocka_unit_test(every_master_in_a_stored_file_gets_its_doubt),
 		cmocka_unit_test(another_format_is_refused),
 		cmocka_unit_test(the_largest_file_fits),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, temp_make, temp_remove);
 }
