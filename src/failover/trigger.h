@@ -164,7 +164,6 @@ struct trigger {
 	svip_ms alive;       /* with a dead master: its last sign of life before the fault */
 	svip_ms pong;        /* the master's last answer to any Sentinel's ping */
 	bool loading;        /* trigger_facts.loads_unattended */
-	bool checked;        /* trigger_facts.master_checked */
 	svip_ms before_load; /* the master's last sign of life before such a load */
 	/* Since when a majority of the Sentinels answers, during the present suspicion. */
 	svip_ms quorate;

@@ -545,11 +545,10 @@ weigh_remote_evidence(struct trigger *t, const struct master_view *m, const stru
 		t->retry = SVIP_LONG_AGO;
 	}
 	/* Attempts to replace a master that was away say nothing about one that has lost data. */
-	if (f->master_checked && !t->checked) {
+	if (f->master_checked && !f->master_restarted) {
 		t->retry = SVIP_LONG_AGO;
 		t->failure = FAILURE_NONE;
 	}
-	t->checked = f->master_checked;
 	t->probe = suspected;
 	track_holder(t, m, suspected);
 	track_suspicion(t, m, f, suspected);

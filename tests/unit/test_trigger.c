@@ -530,6 +530,24 @@ a_sentinel_that_restarts_does_not_take_a_sign_of_life_back(void **state)
 	assert_int_equal(t.alive, alive);
 }
 
+/* The check withdraws the attempt to replace the absent master, which therefore fails after it. */
+static void
+a_withdrawn_attempt_does_not_delay_the_failover_of_a_restarted_master(void **state)
+{
+	start(1);
+	host_dies();
+	assert_int_not_equal(asks(5000), NEVER);
+	unanswered = 0;
+	host = REACH_CONNECTED;
+	f.master_checked = true;
+	step();
+	trigger_failed(&t, true, now);
+	step();
+	f.master_restarted = true;
+	assert_int_not_equal(asks(1000), NEVER);
+	assert_int_equal(t.kind, TRIGGER_REDIS_RESTARTED);
+}
+
 int
 main(void)
 {
@@ -559,6 +577,8 @@ main(void)
 		cmocka_unit_test(pongs_count_even_if_this_node_has_lost_the_host_earlier),
 		cmocka_unit_test(a_host_that_is_heard_but_hears_nothing_is_down),
 		cmocka_unit_test(a_full_disk_and_a_failing_script_are_handovers),
+		cmocka_unit_test(
+		    a_withdrawn_attempt_does_not_delay_the_failover_of_a_restarted_master),
 		cmocka_unit_test(pongs_of_a_loading_redis_are_no_sign_of_life),
 	};
 
