@@ -140,6 +140,27 @@ STORY(a_master_that_was_empty_at_its_stop_is_not_replaced_by_deleted_keys)
 	CHECK(holder() == A && fake_redis_last(&world->redis[B])->keys == 0);
 }
 
+STORY(an_old_note_of_an_empty_master_does_not_excuse_the_loss_of_its_files)
+{
+	start(.before = aof_everywhere, .conf = "handover-on-stop = off");
+	world->client[0].workload = IDLES;
+	tell_redis(A, "FLUSHALL");
+	run(5000);
+	for (int h = C; h >= A; h--)
+		stop_svipd(h);
+	run(5000);
+	tell_redis(A, "SET 1 imported");
+	run(5000);
+	for (int h = A; h <= C; h++)
+		power_off(h);
+	boot_standbys();
+	run(5000);
+	boot_a_without_files_or_svipd();
+	start_svipd(A);
+	run(30000);
+	CHECK(master() != A && fake_redis_last(&world->redis[master()])->keys != 0);
+}
+
 /* ---- a copy without a note ---- */
 
 STORY(a_crashed_host_waits_for_the_master_together_with_a_stopped_one)
