@@ -35,7 +35,7 @@ struct doubt_facts {
 	bool follows_other;         /* that replicates another node's Redis than the master */
 	bool within;                /* the samples prove that it is within the limit */
 	bool peer_doubts;
-	/* The master would wait before it sends its data, so that restart_remote.h is in time. */
+	/* This node could check a master that returns empty, and in time (restart_remote.h). */
 	bool is_guarded;
 };
 

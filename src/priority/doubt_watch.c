@@ -91,6 +91,15 @@ read_sync_settings(int instance, svip_ms now)
 	redis_server_poll(redis, instance);
 }
 
+/* A rebuilt master may lack svipd's ACL user, although the replicas can log in and copy it. */
+static bool
+has_own_user(int instance)
+{
+	const char *user = set_redis_auth(context_get()->set, slot_of(instance)->conf)->user;
+
+	return user[0] != '\0' && strcmp(user, "default") != 0;
+}
+
 /* An upstream that is on no node may be the master under another address. */
 static bool
 follows_other_node(const struct replication_info *info, const struct master_view *m)
@@ -116,7 +125,7 @@ doubt_watch_sample(int instance, const struct replication_info *info,
 		.follows_other = follows_other_node(info, &m),
 		.within = within,
 		.peer_doubts = !w->doubt.had_contact && doubt_watch_is_offered(instance),
-		.is_guarded = w->syncs_diskless && w->delays_sync };
+		.is_guarded = w->syncs_diskless && w->delays_sync && !has_own_user(instance) };
 
 	doubt_judge(&w->doubt, &f);
 	if (doubt_may_share(&w->doubt, &f))

@@ -2,6 +2,11 @@
 /*
  * All hosts go down in turn, and something else goes wrong: no block may cost more than it saves.
  */
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <unistd.h>
+
 #include "scenario.h"
 
 #define PROMOTION "redis.? becomes a master"
@@ -183,12 +188,27 @@ STORY(a_crashed_host_waits_for_the_master_together_with_a_stopped_one)
 	CHECK(world->redis[B].priority == 100 && state_file(B, ".stale") == NULL);
 }
 
-/* Such a block would only let a master that returns empty erase the last unblocked copy. */
-STORY(no_doubt_is_shared_if_the_master_would_send_its_data_at_once)
+static const char *
+make_acl_settings(void)
 {
-	start(.before = aof_everywhere);
+	static char lines[PATH_MAX];
+	const char *path = text("%s/password", story_directory());
+	int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+
+	CHECK(fd != -1 && write(fd, "secret\n", 7) == 7 && close(fd) == 0);
+	snprintf(lines, sizeof(lines), "redis-user = svipd redis-password-file = \"%s\"", path);
+	return lines;
+}
+
+/*
+ * Such a block would only let a master that returns empty erase the last unblocked copy. at 0: it
+ * would send its data at once; 1: it may lack the user as which svipd logs in.
+ */
+SWEEP_BY(no_doubt_is_shared_if_an_empty_master_could_not_be_stopped, 0, 1, 1)
+{
+	start(.before = aof_everywhere, .conf = at == 1 ? make_acl_settings() : "");
 	for (int h = A; h <= C; h++)
-		world->redis[h].syncs_by_disk = true;
+		world->redis[h].syncs_by_disk = at == 0;
 	go_down_in_turn(shut_down, power_off, power_off);
 	boot_standbys();
 	expect(45000, "host.B takes the VIP");
