@@ -160,7 +160,7 @@ doubt_watch_listed(int instance, const struct survey *f)
 			int node = facts_node(f, &c->host);
 			struct doubt_peer *p = &w->peer[node == -1 ? STRANGER : node];
 
-			if (c->down || c->priority == 0)
+			if (c->down || c->priority == 0 || !c->linked)
 				continue;
 			p->promotable = true;
 			/* A replica that has no offset reports 1. */

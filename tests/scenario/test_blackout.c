@@ -251,6 +251,19 @@ STORY(the_best_copy_yields_while_a_former_master_loads)
 	BETWEEN(missing_writes(master()), 0, 5);
 }
 
+/* D has no svipd. Its link has been down for more than ten times Sentinel's timeout. */
+STORY(no_doubt_yields_to_a_replica_that_sentinel_would_not_promote)
+{
+	start(.hosts = 4, .no_svipd = 1 << D, .no_sentinel = 1 << D, .before = aof_everywhere,
+	    .down_after_ms = 5000);
+	lock_out(D, true);
+	run(60000);
+	go_down_in_turn(shut_down, shut_down, shut_down);
+	boot_standbys();
+	run(60000);
+	never(PROMOTION);
+}
+
 /* ---- accepting the loss ---- */
 
 STORY(a_forced_handover_takes_the_copy_whose_note_has_got_furthest)
