@@ -50,6 +50,7 @@ struct protect_facts {
 /* The memory of a paused Redis, in bytes. A limit is 0 if there is none, or if it is unknown. */
 struct protect_memory {
 	uint64_t used;
+	uint64_t clients;   /* its number of connections */
 	uint64_t evicts_at; /* its maxmemory, if its policy evicts keys */
 	uint64_t host_total, host_available;
 };
@@ -86,7 +87,8 @@ struct protect {
 	/* During PROTECT_ALONE: */
 	svip_ms memory_asked;
 	uint64_t used_at_first; /* the memory that Redis used when this pause began; 0: unknown */
-	bool lacks_memory;      /* the commands that wait in it have brought a limit near */
+	uint64_t clients_at_first;
+	bool lacks_memory; /* the commands that wait in it have brought a limit near */
 };
 
 enum protect_action {

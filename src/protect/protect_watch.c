@@ -62,6 +62,7 @@ static void
 on_memory(int instance, const struct readiness_writes *info)
 {
 	struct protect_memory m = { .used = info->used_memory,
+		.clients = info->clients,
 		.evicts_at = info->noeviction ? 0 : info->maxmemory };
 
 	sysctl_read_memory(&m.host_total, &m.host_available);

@@ -222,6 +222,6 @@ on_memory(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked
 int
 redis_server_read_memory(struct redis_server *set, int instance, redis_server_memory *told)
 {
-	return rconn_ask(set->link[instance].keep.conn, RCONN_WORDS("INFO", "memory"), on_memory,
-	    (uintptr_t)told);
+	return rconn_ask(
+	    set->link[instance].keep.conn, RCONN_WORDS("INFO"), on_memory, (uintptr_t)told);
 }

@@ -268,7 +268,8 @@ SWEEP_BY(a_long_pause_goes_on_if_it_costs_no_keys, 0, 1, 1)
 	world->redis[A].maxmemory = 100 * MB;
 	world->redis[A].client_buffers = at == 0 ? 93 * MB : 0;
 	pause_for_lost_peers();
-	world->redis[A].client_buffers = 95 * MB;
+	world->redis[A].client_buffers = at == 0 ? 93 * MB + 300 * 42000 : 95 * MB;
+	world->redis[A].clients += at == 0 ? 300 : 0;
 	run(30000);
 	never(RESUMED);
 }
