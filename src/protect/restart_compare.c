@@ -47,14 +47,20 @@ could_be_promoted(int instance, const struct survey *f, const struct svip_host *
 }
 
 bool
+restart_is_cache(const struct restart_check *c)
+{
+	const struct redis_record *record =
+	    slot_master_record(slot_of(c->instance), !c->remote, c->master);
+
+	return redis_record_durability(record) == DURABILITY_NOTHING;
+}
+
+bool
 restart_is_emptied(const struct restart_check *c)
 {
 	const struct dataset_restart *r = &restart_status_of(c)->data;
-	const struct redis_record *record =
-	    slot_master_record(slot_of(c->instance), !c->remote, c->master);
-	bool is_cache = redis_record_durability(record) == DURABILITY_NOTHING;
 
-	return !r->was_empty && (r->now.started_empty || r->now.first_aof || is_cache);
+	return !r->was_empty && (r->now.started_empty || r->now.first_aof || restart_is_cache(c));
 }
 
 /* Returns true if the replica is loading a dump that will not count as data. */

@@ -62,6 +62,8 @@ bool restart_is_majority_unconfirmed(int instance, svip_ms now);
 
 /* ---- restart_compare.c ---- */
 
+/* Returns true if the master is known to persist nothing. */
+bool restart_is_cache(const struct restart_check *);
 /*
  * Returns true if the master has loaded nothing, or only the dump of an earlier full
  * resynchronisation. It is then back before the replicas that were restarted together with it.

@@ -355,10 +355,12 @@ STORY(an_append_only_file_that_was_turned_off_is_not_trusted)
 	CHECK(holder() != A && healthy() && lost_writes() == 0);
 }
 
-/* at 1: the replicas take snapshots, so their dumps are meant to be loaded. */
-SWEEP_BY(the_dump_of_a_full_synchronisation_does_not_refill_a_cache, 0, 1, 1)
+/* at 1: the replicas take snapshots, so their dumps are meant to be loaded. 2: B is preferred. */
+SWEEP_BY(the_dump_of_a_full_synchronisation_does_not_refill_a_cache, 0, 2, 1)
 {
 	start();
+	if (at == 2)
+		world->redis[B].file.priority = 1;
 	for (int host = A; host <= C; host++) {
 		persist(host, at == 1 && host != A ? SNAPSHOT : EMPTY);
 		power_off(host);
@@ -368,7 +370,7 @@ SWEEP_BY(the_dump_of_a_full_synchronisation_does_not_refill_a_cache, 0, 1, 1)
 	run(3000);
 	power_on(A, EMPTY);
 	run(20000);
-	CHECK(count(FAILOVER) == at && healthy());
+	CHECK(count(FAILOVER) == (at == 1) && healthy());
 }
 
 /* Restarts A at once from its snapshot. It then rejects svipd and the replicas for 20 s. */
