@@ -141,6 +141,7 @@ void
 restart_remote_stop(int instance)
 {
 	master_of(instance)->remote.is_checked = false;
+	restart_remote_of(instance)->loading = false; /* a later check has not seen that load */
 	if (is_running(restart_remote_of(instance)))
 		restart_enter(restart_remote_of(instance), RESTART_UNCHECKED);
 }
