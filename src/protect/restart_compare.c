@@ -14,6 +14,8 @@ enum {
 	AWAY_MS = 60000,
 	/* Hosts that boot together after a power cut start their Redis within this time. */
 	HEAD_START_MS = 10000,
+	/* A new svipd has heard every node's past_share.h by then. */
+	PASTS_HEARD_MS = 1000,
 };
 
 /* Returns true if a priority 0 may be a block, which svipd would lift for this failover. */
@@ -237,6 +239,16 @@ find_better_loading(
 	return NULL;
 }
 
+/*
+ * Returns true if a blocked replica may only seem to be the best, because svipd has just started.
+ * A failover that changes its target leaves Sentinel with several replicas of priority 1.
+ */
+static bool
+may_lack_pasts(const struct replica *best)
+{
+	return best->data.priority_0 && clock_ms() - context_get()->core.started < PASTS_HEARD_MS;
+}
+
 static const char *
 explain_trust(const struct restart_check *c, const struct replica *a, enum dataset_verdict verdict)
 {
@@ -313,33 +325,37 @@ restart_compare_with_replicas(struct restart_check *c)
 	if (loading != NULL)
 		await_load(c, loading);
 
-	/* 2. Otherwise one replica with more data replaces the master. */
+	/* 2. No replica can copy an emptied master meanwhile, so there is time to rank them. */
+	if (best != NULL && restart_is_emptied(c) && may_lack_pasts(best))
+		return;
+
+	/* 3. Otherwise one replica with more data replaces the master. */
 	if (best != NULL && (loading == NULL || !restart_may_be_named(c))) {
 		restart_distrust(c, best);
 		return;
 	}
 
-	/* 3. Without a majority, the lack of a proof means nothing. */
+	/* 4. Without a majority, the lack of a proof means nothing. */
 	if (c->deferred) {
 		postpone_if_due(c);
 		return;
 	}
 
-	/* 4. A late replica gets a few seconds, unless the Sentinels name another master. */
+	/* 5. A late replica gets a few seconds, unless the Sentinels name another master. */
 	if (a_replica_is_late(c, f) && clock_ms() - c->hopeful < PLAN_PATIENCE_MS &&
 	    restart_may_be_named(c))
 		return;
 
-	/* 5. Unanswered queries get COMPARE_MS, on the same condition. */
+	/* 6. Unanswered queries get COMPARE_MS, on the same condition. */
 	if (!has_all_answers(f) && restart_may_be_named(c) && clock_ms() - c->since <= COMPARE_MS)
 		return;
 
-	/* 6. If the Sentinels have failed together with Redis, rule 3 will apply in a moment. */
+	/* 7. If the Sentinels have failed together with Redis, rule 4 will apply in a moment. */
 	if (!c->remote && !c->intact && !has_all_answers(f) &&
 	    restart_is_majority_unconfirmed(c->instance, clock_ms()))
 		return;
 
-	/* 7. Nothing proves a loss that a failover could prevent. */
+	/* 8. Nothing proves a loss that a failover could prevent. */
 	warn_of_possible_loss(c, f);
 	restart_trust(c);
 }
