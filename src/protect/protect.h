@@ -7,7 +7,7 @@
  * acknowledges from then on is lost. A pause has a limit: Sentinel's pings wait behind its paused
  * PUBLISH, and must not be what makes it fail over. There are two exceptions, in which the master
  * may be replaced at any time: while this node is cut off, and during a failover that svipd has
- * requested and cannot cancel. The pause of a cut has its limit after all if memory runs short.
+ * requested and cannot cancel. The pause of a cut ends at once if memory runs short.
  */
 #ifndef PROTECT_PROTECT_H
 #define PROTECT_PROTECT_H
@@ -115,7 +115,7 @@ protect_longest_ms(int32_t down_after_ms)
  */
 unsigned protect_next(struct protect *, const struct master_view *, const struct protect_facts *);
 
-/* Takes a reading during PROTECT_ALONE. Returns true if that gives the pause its limit back. */
+/* Takes a reading during PROTECT_ALONE. Returns true if that ends the pause. */
 bool protect_note_memory(struct protect *, const struct protect_memory *);
 
 const char *protect_text(enum protect_reason); /* a clause for messages */

@@ -14,8 +14,8 @@
 #include "runtime/context.h"
 #include "runtime/permit.h"
 
-/* Commands that have not filled the memory in the usual 20 s need 2 s for its last tenth. */
-enum { MEMORY_EVERY_MS = 1000 };
+/* The pause is renewed every 200 ms, and every second renewal reads the memory. */
+enum { MEMORY_EVERY_MS = 300 };
 
 static uint32_t
 stopped_sentinels(svip_ms now)
@@ -68,9 +68,8 @@ on_memory(int instance, const struct readiness_writes *info)
 	sysctl_read_memory(&m.host_total, &m.host_available);
 	if (protect_note_memory(&slot_of(instance)->protect, &m))
 		log_warning(
-		    "%s: the commands that wait in the pause have nearly filled Redis' maxmemory or the host's memory: ending the pause once it has lasted %s; if the master has been replaced, later writes here are lost",
-		    slot_of(instance)->name,
-		    text_age(protect_longest_ms(slot_of(instance)->protect.down_after_ms)));
+		    "%s: the commands that wait in the pause have nearly filled Redis' maxmemory or the host's memory: ending the pause; if the master has been replaced, later writes here are lost",
+		    slot_of(instance)->name);
 }
 
 static void

@@ -242,7 +242,7 @@ pause_for_lost_peers(void)
 	power_off(B);
 	power_off(C);
 	expect(1500, PAUSED);
-	run(30000);
+	run(2000);
 }
 
 /* at 0: Redis would evict keys; 1: the host runs out of memory. */
@@ -253,10 +253,10 @@ SWEEP_BY(a_long_pause_ends_when_the_waiting_commands_fill_the_memory, 0, 1, 1)
 	*(at == 0 ? &world->redis[A].maxmemory : &world->host[A].memory) = 100 * MB;
 	pause_for_lost_peers();
 	world->redis[A].client_buffers = 50 * MB;
-	run(10000);
+	run(at * 30000 + 2000);
 	never(RESUMED);
 	world->redis[A].client_buffers = 93 * MB;
-	expect(3000, RESUMED);
+	expect(1500, RESUMED);
 	CHECK(count("have nearly filled") == 1 && world->redis[A].evicted == 0);
 }
 
