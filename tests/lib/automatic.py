@@ -2,9 +2,11 @@
 """Clusters with auto-failover and Sentinel's default timings, and what their failovers leave behind."""
 import json
 import re
+import signal
 import time
 
 import netns
+from cluster import Cluster
 from netns import eventually
 
 ON = {"auto-failover": '"on"'}
@@ -110,3 +112,26 @@ def assert_nothing_lost(c, writer, master, but=0):
     writer.wait_writing()
     with c.redis(master) as r:
         assert writer.lost(r) <= but
+
+
+def shut_down(c: Cluster, name: str) -> None:
+    assert c.stop_svipd(name, timeout=100) == 0
+    for program in "sentinel", "redis-6379":
+        c.end(name, program, signal.SIGTERM)
+    c.power_off(name)
+
+
+def wait_sentinel_gives_up(c: Cluster, names: tuple[str, ...]) -> None:
+    eventually(
+        lambda: any("-failover-abort-no-good-slave" in c.hosts[n].log("sentinel") for n in names),
+        "Sentinel finds no replica",
+        patience=60,
+    )
+
+
+def wait_priority(c: Cluster, names: tuple[str, ...], value: int) -> None:
+    eventually(
+        lambda: all(priority(c, name) == value for name in names),
+        f"{names} have priority {value}",
+        patience=60,
+    )

@@ -4,8 +4,6 @@
 tests/scenario/test_default_limit.c has the single rules.
 """
 
-import signal
-
 import pytest
 from automatic import (
     assert_nothing_lost,
@@ -16,35 +14,15 @@ from automatic import (
     mend_replication,
     priority,
     saved_priority,
+    shut_down,
+    wait_priority,
+    wait_sentinel_gives_up,
 )
 from netns import eventually
 
 AOF = "appendonly yes\n"
 DELAY = "repl-diskless-sync yes\nrepl-diskless-sync-delay 5\n"
 REPLICAS = ("h2", "h3")
-
-
-def shut_down(c, name):
-    assert c.stop_svipd(name, timeout=100) == 0
-    for program in "sentinel", "redis-6379":
-        c.end(name, program, signal.SIGTERM)
-    c.power_off(name)
-
-
-def wait_sentinel_gives_up(c, names):
-    eventually(
-        lambda: any("-failover-abort-no-good-slave" in c.hosts[n].log("sentinel") for n in names),
-        "Sentinel finds no replica",
-        patience=60,
-    )
-
-
-def wait_priority(c, names, value):
-    eventually(
-        lambda: all(priority(c, name) == value for name in names),
-        f"{names} have priority {value}",
-        patience=60,
-    )
 
 
 @pytest.mark.ci

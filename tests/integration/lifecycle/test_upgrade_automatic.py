@@ -6,7 +6,8 @@ import re
 import time
 
 import pytest
-from automatic import DEFAULTS, ON, assert_nothing_lost, break_replication, causes, failovers, mend_replication, priority, requests, stays
+from automatic import (DEFAULTS, ON, assert_nothing_lost, break_replication, causes, failovers, mend_replication, priority, requests,
+                       shut_down, stays, wait_sentinel_gives_up)
 from cluster import RELEASES, program
 from configs import apply, in_force, quoted
 from netns import eventually, now
@@ -282,4 +283,24 @@ def test_a_block_passes_through_an_upgrade_and_a_downgrade(make_cluster, old):
         mend_replication(c, name)
     wait_priority(100, *replicas)
     c.wait_holder("h1")
+    assert_nothing_lost(c, writer, "h1")
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("is_upgrade", [True, False], ids=["upgrade", "downgrade"])
+def test_the_note_of_a_stop_outlasts_a_change_of_release_before_the_boot(make_cluster, old, is_upgrade):
+    before, after = (old, None) if is_upgrade else (None, old)
+    c = make_released(make_cluster, before, down_after=5000, redis="appendonly yes\n")
+    writer, replicas = c.writer(), ("h2", "h3")
+    writer.wait_writing()
+    for name in (*replicas, "h1"):
+        shut_down(c, name)
+        c.hosts[name].release = after
+    for name in replicas:
+        c.boot(name)
+    wait_sentinel_gives_up(c, replicas)
+    eventually(lambda: "max-data-loss" in causes(c, "h2"), "status says why clients wait")
+    c.boot("h1")
+    c.wait_holder("h1", patience=60)
+    eventually(lambda: not list(c.dir.glob("*/svipd.conf.stale")), "the notes are removed", patience=60)
     assert_nothing_lost(c, writer, "h1")
