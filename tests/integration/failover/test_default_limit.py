@@ -12,7 +12,6 @@ from automatic import (
     causes,
     make_automatic,
     mend_replication,
-    priority,
     saved_priority,
     shut_down,
     wait_priority,
