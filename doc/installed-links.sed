@@ -13,9 +13,10 @@
 # Manual pages are read with man(1), so only their names remain.
 s,\[([^]]*)\]\((doc/)?[a-z.]+\.[58]\),\1,g
 
-# The developers' pages are not installed, and each package has its own place for the licence.
+# HACKING.md and the tests' pages are not installed, and each package has its own place for the licence.
 s,\[(COPYING|HACKING\.md|tests/[^]]*)\]\([^)]*\)(\s+in\s+the\s+source)?,\1 in the source,g
-s,\[([^]]*)\]\((\.\./)?(HACKING\.md|tests/[^)#]*)[^)]*\)(\s+in\s+the\s+source)?,\1 (\3 in the source),g
+s,\[([^]]*)\]\((\.\./)*(HACKING\.md|tests/[^)#]*)[^)]*\)(\s+in\s+the\s+source)?,\1 (\3 in the source),g
 
 s,\]\((\.\./)?etc/,](examples/,g
-s,\]\((\.\./|doc/),](,g
+s,\]\(doc/,](,g
+s,\.\./(README|NEWS)\.md,\1.md,g

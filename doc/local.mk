@@ -4,7 +4,6 @@ dist_man_MANS += \
 	%D%/svipd.8 \
 	%D%/svipd.conf.5
 dist_doc_DATA += \
-	%D%/ARCHITECTURE.md \
 	%D%/CLIENTS.md \
 	%D%/COMPATIBILITY.md \
 	%D%/DEPLOY.md \
@@ -14,7 +13,6 @@ dist_doc_DATA += \
 	%D%/MIGRATE.md \
 	%D%/NETWORKS.md \
 	%D%/OPERATE.md \
-	%D%/PROTOCOL.md \
 	%D%/RARE.md \
 	%D%/RESULTS.md \
 	%D%/RUNBOOK.md \
@@ -26,6 +24,13 @@ dist_doc_DATA += \
 	%D%/alerts.yml \
 	%D%/grafana.json \
 	%D%/svip.lua
+
+# For developers. They are installed because the manual links to them.
+internalsdir = $(docdir)/internals
+dist_internals_DATA = \
+	%D%/internals/ARCHITECTURE.md \
+	%D%/internals/PROOF.md \
+	%D%/internals/PROTOCOL.md
 
 # Timelines of RESULTS.md.
 plotsdir = $(docdir)/bench
@@ -54,9 +59,9 @@ dist_plots_DATA = \
 	%D%/bench/segfault.svg \
 	%D%/bench/sentinels-down.svg
 
-# The pages are installed into one directory, so their links need other paths than in the source.
+# README.md is installed beside the other pages, so links need other paths than in the source.
 EXTRA_DIST += %D%/installed-links.sed
 install-data-hook:
-	for page in $(notdir $(filter %.md,$(dist_doc_DATA))); do \
+	for page in $(notdir $(filter %.md,$(dist_doc_DATA))) $(addprefix internals/,$(notdir $(dist_internals_DATA))); do \
 		$(SED) -E -i -f $(srcdir)/%D%/installed-links.sed "$(DESTDIR)$(docdir)/$$page" || exit 1; \
 	done

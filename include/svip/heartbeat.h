@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The heartbeat, which each node sends to all others, and its codec. doc/PROTOCOL.md has the byte
+ * The heartbeat, which each node sends to all others, and its codec. PROTOCOL.md has the byte
  * layout. Each datagram is self-contained.
  */
 #ifndef SVIP_HEARTBEAT_H
@@ -96,7 +96,7 @@ struct heartbeat {
 	uint32_t lease_ms;
 	uint32_t guard_ms;
 	uint64_t serial; /* the serial number of the sender's configuration */
-	/* Hash of the safety-relevant settings: doc/PROTOCOL.md. */
+	/* Hash of the safety-relevant settings: PROTOCOL.md. */
 	uint8_t digest_safety[SVIP_DIGEST_LEN];
 	uint8_t digest_all[SVIP_DIGEST_LEN];
 	/* The sender is changing its configuration: the old and the next one are both active. */

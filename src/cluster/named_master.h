@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Whether a master that Sentinel reports by a host name is the local Redis. doc/SAFETY.md, "Host
+/* Whether a master that Sentinel reports by a host name is the local Redis. PROOF.md, "Host
  * names", has the argument. */
 #ifndef CLUSTER_NAMED_MASTER_H
 #define CLUSTER_NAMED_MASTER_H

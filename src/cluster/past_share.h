@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Carries what each node knows of its Redis from before that started (struct dataset_past). A node
- * sends that record (doc/PROTOCOL.md) only while its Redis has not followed the master since its
+ * sends that record (PROTOCOL.md) only while its Redis has not followed the master since its
  * start.
  */
 #ifndef CLUSTER_PAST_SHARE_H

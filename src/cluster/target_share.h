@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Carries what each node reports about the target of a failover: its own flags, and which Redis it
- * wants promoted. In heartbeats that is the steering record (doc/PROTOCOL.md). Each feature sets
+ * wants promoted. In heartbeats that is the steering record (PROTOCOL.md). Each feature sets
  * and interprets its own part.
  */
 #ifndef CLUSTER_TARGET_SHARE_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Compares and merges settings for the joint phase, in which the old and the new configuration are
- * both active (core_change() in core.h; doc/SAFETY.md, "Changes"). Acts on nothing.
+ * both active (core_change() in core.h; PROOF.md, "Changes"). Acts on nothing.
  *
  * Sentinels and nodes are identified by their index in the active settings, and keep that index
  * while those are active. These lists are therefore not sorted.

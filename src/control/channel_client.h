@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Sends a request to another node over the peer channel (doc/PROTOCOL.md), or to this node's
+ * Sends a request to another node over the peer channel (PROTOCOL.md), or to this node's
  * control process, and blocks for the reply. Each request uses one connection.
  */
 #ifndef CONTROL_CHANNEL_CLIENT_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Blocking I/O for both ends of the peer channel (doc/PROTOCOL.md): reads and writes with a
+ * Blocking I/O for both ends of the peer channel (PROTOCOL.md): reads and writes with a
  * deadline, and encrypts messages. Does not interpret them.
  */
 #ifndef CONTROL_CHANNEL_IO_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The server end of the peer channel (doc/PROTOCOL.md). It serves one connection, from challenge to
+ * The server end of the peer channel (PROTOCOL.md). It serves one connection, from challenge to
  * reply, in a job. A callback interprets the request.
  */
 #ifndef CONTROL_CHANNEL_SERVER_H

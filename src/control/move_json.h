@@ -9,7 +9,7 @@
 struct json_t *move_json_line(const struct move_entry *);
 
 /*
- * Returns the text of the history file (doc/PROTOCOL.md, "Moves"), with the newest records that fit
+ * Returns the text of the history file (PROTOCOL.md, "Moves"), with the newest records that fit
  * into `size` bytes. With for_peer, records without an epoch are left out. The caller frees the
  * text; NULL means out of memory.
  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Sends the records of VIP moves to the other nodes, and receives theirs (doc/PROTOCOL.md,
+ * Sends the records of VIP moves to the other nodes, and receives theirs (PROTOCOL.md,
  * "Moves"). Never blocks: the network I/O runs in forked jobs.
  */
 #ifndef CONTROL_MOVE_SHARE_H

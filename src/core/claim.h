@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Claims and yields, which let a node acquire without waiting for older leases to expire
- * (doc/SAFETY.md, "Yields"). A node "claims" an epoch in its heartbeats. A peer "yields" by
+ * (PROOF.md, "Yields"). A node "claims" an epoch in its heartbeats. A peer "yields" by
  * promising that it holds nothing, and never will at that epoch or below.
  */
 #ifndef CORE_CLAIM_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Holds by the consent of all other nodes (doc/SAFETY.md, "Consent"). One mechanism has two uses:
+ * Holds by the consent of all other nodes (PROOF.md, "Consent"). One mechanism has two uses:
  * the node that the Sentinels last reported as master keeps the addresses while the Sentinels can't
  * confirm it, and a promoted node takes them before a majority names it.
  */
@@ -32,7 +32,7 @@
  *
  *   (1) Only if consent_keeps(). Otherwise the node releases, or with on-quorum-loss = hold may
  *       stay LEASED without a lease.
- *   (2) Only under the conditions for a node that holds nothing (doc/SAFETY.md, "Take").
+ *   (2) Only under the conditions for a node that holds nothing (PROOF.md, "Take").
  *   (3) If the request was one to keep the addresses.
  *
  * A restarted svipd continues LEASED and AWAITING as LEASED, EXTENDED and KEEPING as KEEPING, and

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Tracks a Sentinel's cut-off time, called its date or d_i in src/core. Since that time it cannot
- * have confirmed any node but this one (doc/SAFETY.md, "The cut-off time").
+ * have confirmed any node but this one (PROOF.md, "The cut-off time").
  */
 #ifndef CORE_EVIDENCE_H
 #define CORE_EVIDENCE_H

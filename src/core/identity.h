@@ -2,7 +2,7 @@
 /*
  * Tracks which Sentinel each entry of `sentinels` reaches. A DNS name, a load balancer or a
  * forwarded port may lead each node to a different one, and then two majorities need not overlap.
- * So an entry's replies count only while all nodes reach the same Sentinel there (doc/SAFETY.md,
+ * So an entry's replies count only while all nodes reach the same Sentinel there (PROOF.md,
  * "Sentinel identity").
  */
 #ifndef CORE_IDENTITY_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The rules that apply while two configurations are active (doc/SAFETY.md, "Changes"). Whatever
+ * The rules that apply while two configurations are active (PROOF.md, "Changes"). Whatever
  * needs a majority then needs a majority of each list of Sentinels.
  */
 #ifndef CORE_JOINT_H

@@ -9,7 +9,7 @@
  * Two changes may start at once, from the same old configuration to different new ones. That is
  * safe, because all nodes still share the old one, but neither change can finish. A node can
  * therefore abandon a change, or withdraw and move to any configuration without holding
- * (doc/SAFETY.md).
+ * (PROOF.md).
  */
 #include <svip/core.h>
 

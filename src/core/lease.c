@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The fencing arithmetic. A change here must update the argument below and doc/SAFETY.md, and
+ * The fencing arithmetic. A change here must update the argument below and PROOF.md, and
  * needs a test that fails without it.
  *
  *   Sentinel i    ──answers O──────────────(down, or names X)───────────────

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * All of the lease arithmetic. lease.c and doc/SAFETY.md explain why it is safe.
+ * All of the lease arithmetic. lease.c and PROOF.md explain why it is safe.
  */
 #ifndef CORE_LEASE_H
 #define CORE_LEASE_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Tracks the other nodes, and decides which of their heartbeats count (doc/PROTOCOL.md,
+ * Tracks the other nodes, and decides which of their heartbeats count (PROTOCOL.md,
  * "Acceptance").
  */
 #ifndef CORE_PEER_H

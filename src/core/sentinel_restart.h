@@ -2,7 +2,7 @@
 /*
  * A Sentinel may start with old state. Its replies therefore count only once every lease based on
  * its earlier replies has expired. That is W after its start, where W is the result of lease_wait()
- * (doc/SAFETY.md, "A Sentinel's start").
+ * (PROOF.md, "A Sentinel's start").
  *
  * The price: if so many Sentinels start within W that the rest are no majority, and some node does
  * not answer claims, then no node holds for about W.

@@ -15,7 +15,7 @@
 
 #include <svip/types.h>
 
-/* The numbers are sent in heartbeats (doc/PROTOCOL.md). */
+/* The numbers are sent in heartbeats (PROTOCOL.md). */
 enum mover_state {
 	MOVER_OFF,
 	MOVER_CHECKING, /* no result yet, on a standby or a holder that restarted */

@@ -8,7 +8,7 @@
 
 #include "slot.h"
 
-/* The numbers of both enums are sent in heartbeats (doc/PROTOCOL.md). */
+/* The numbers of both enums are sent in heartbeats (PROTOCOL.md). */
 enum node_redis {
 	NODE_REDIS_UNKNOWN,
 	NODE_REDIS_MASTER,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Encodes and decodes the messages of the TCP channel between nodes (doc/PROTOCOL.md). Each
+ * Encodes and decodes the messages of the TCP channel between nodes (PROTOCOL.md). Each
  * connection carries one request and its reply. Does no I/O and no cryptography. All numbers are
  * big-endian; malformed messages are refused.
  *

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Builds the packet that updates the nftables fence, and the rules that execute it. doc/SAFETY.md,
+ * Builds the packet that updates the nftables fence, and the rules that execute it. PROOF.md,
  * "Fence updates", explains why they are safe.
  */
 #include "fence_cmd.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Encodes and decodes heartbeats exactly as in doc/PROTOCOL.md. The decoder refuses, with a
+ * Encodes and decodes heartbeats exactly as in PROTOCOL.md. The decoder refuses, with a
  * constant message, anything that the encoder would not have written.
  *
  *   header 112, or 128 when joint | n_echoes × (21, or 37 with the node's address) |

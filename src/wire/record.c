@@ -33,7 +33,7 @@ enum { LACK_PRESENT = 1 << 0, LACK_EVERYTHING = 1 << 1 };
 #define NO_SPAN UINT32_MAX
 
 /*
- * The four 64-bit fields that carry a record, named by their byte offsets in doc/PROTOCOL.md. The
+ * The four 64-bit fields that carry a record, named by their byte offsets in PROTOCOL.md. The
  * heartbeat's encoder clears at24 if at32 is 0, and at40 if at48 is 0.
  */
 struct fields {

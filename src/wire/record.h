@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * The records that nodes exchange about an instance besides its state (doc/PROTOCOL.md). Each is
+ * The records that nodes exchange about an instance besides its state (PROTOCOL.md). Each is
  * encoded as an instance whose id no instance has, so a peer skips unknown kinds. Does no I/O.
  */
 #ifndef WIRE_RECORD_H

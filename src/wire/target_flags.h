@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * The flags by which a node tells its peers whether it is fit to be the target of a failover. The
- * values are part of the protocol: they are the flags of the steering record (doc/PROTOCOL.md).
+ * values are part of the protocol: they are the flags of the steering record (PROTOCOL.md).
  */
 #ifndef WIRE_TARGET_FLAGS_H
 #define WIRE_TARGET_FLAGS_H

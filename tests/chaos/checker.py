@@ -720,7 +720,7 @@ class Checker:
         return union(out + ([(since, INF)] if since is not None else []))
 
     def _guard_unknown(self, host, instance):
-        """When svipd there said that it waits for each other node's echo (doc/SAFETY.md, "The guard")."""
+        """When svipd there said that it waits for each other node's echo (PROOF.md, "The guard")."""
         out, since, change = [], None, re.compile(rf"{re.escape(instance)}: [\w-]+ -> [\w-]+ reason=([\w-]+)")
         for x in (x for x in self.lines.get("log", []) if x["host"] == host):
             reason = change.search(x["line"])

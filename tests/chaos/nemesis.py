@@ -2,7 +2,7 @@
 """Carries out a plan's faults on a cluster, each undone in its time, and notes what was broken and when.
 
 Knows nothing of right and wrong. What svipd's documents exempt isn't done: a host's packet filter is touched only while its
-svipd runs and stays running for a moment (doc/SAFETY.md, "The fence"), and hands add copies only to a holder.
+svipd runs and stays running for a moment (PROOF.md, "The fence"), and hands add copies only to a holder.
 """
 
 import contextlib

@@ -63,7 +63,7 @@ enum what {
 	DO_ALL,     /* how many */
 };
 
-/* One Sentinel's words about an instance; the dates as doc/SAFETY.md has them. */
+/* One Sentinel's words about an instance; the dates as PROOF.md has them. */
 struct word {
 	bool valid, me, down; /* the newest; a newer epoch isn't overtaken */
 	uint64_t epoch;

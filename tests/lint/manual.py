@@ -16,7 +16,7 @@ from typing import Iterator
 
 TOP = Path(__file__).resolve().parents[2]
 MARKDOWN = [TOP / "README.md", TOP / "NEWS.md", TOP / "HACKING.md", TOP / "tests/RULES.md", TOP / "tests/PLATFORMS.md",
-            TOP / "tests/bench/MEASUREMENTS.md", *sorted(TOP.glob("doc/*.md"))]
+            TOP / "tests/bench/MEASUREMENTS.md", *sorted(TOP.glob("doc/**/*.md"))]
 # All pages, by the names with which a text refers to them.
 PAGES = {page.name: page for page in MARKDOWN} | {f"{page.stem}({page.suffix[1:]})": page for page in TOP.glob("doc/*.[58]")}
 
@@ -102,7 +102,7 @@ def links_work_in_the_installed_manual() -> Iterator[str]:
             yield from f"make install-data has failed:\n{make.stderr}".splitlines()
             return
         Path(stage, "installed/COPYING").unlink()  # The packages keep the licence elsewhere.
-        yield from find_dead_links(sorted(Path(stage).glob("installed/*.md")), Path(stage))
+        yield from find_dead_links(sorted(Path(stage).glob("installed/**/*.md")), Path(stage))
 
 
 def sections_that_are_cited_by_name_exist() -> Iterator[str]:
@@ -127,9 +127,9 @@ def procedures_that_advice_names_exist() -> Iterator[str]:
 
 
 def every_page_is_installed_and_linked_from_the_readme() -> Iterator[str]:
-    pages = {page.name for page in PAGES.values() if page.parent == TOP / "doc"}
+    pages = {str(page.relative_to(TOP / "doc")) for page in PAGES.values() if TOP / "doc" in page.parents}
     yield from missing("doc/local.mk", find(r"%D%/(\S+)", read(TOP / "doc/local.mk")), pages)
-    yield from missing("README.md", find(r"\]\(doc/([\w.]+)", read(TOP / "README.md")), pages)
+    yield from missing("README.md", find(r"\]\(doc/([\w.]+)", read(TOP / "README.md")), {page for page in pages if "/" not in page})
 
 
 def the_lists_of_keys_match_the_source() -> Iterator[str]:

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Sentinels that come back with old state: an epoch may go back when one starts. Never two hosts that hold, all the same
- * (doc/SAFETY.md, "A Sentinel's start"). Bounds and mistakes (M_...) are in tests/model/run.
+ * (PROOF.md, "A Sentinel's start"). Bounds and mistakes (M_...) are in tests/model/run.
  *
  * Taken as given: a start is seen with the next answer. With three Sentinels a date may rest on an answer as old as a lease; that it must be
  * younger than half of one is for even numbers, where a blocking set is no majority.

@@ -14,7 +14,7 @@ static struct conn conns[CONN_LIST_MAX];
 static uint8_t bytes[CONN_LIST_BYTES];
 static struct conn_list_head head;
 
-/* The example of doc/PROTOCOL.md. */
+/* The example of PROTOCOL.md. */
 static const uint8_t example[] = { 1, 1, 0, 0, 0x11, 0x22, 0x33, 0x44, 0x55, 0x66, 0x77, 0x88, 4,
 	10, 0, 0, 50, 0x18, 0xeb, 10, 0, 0, 99, 0, 2, 0x9c, 0x40, 0x9c, 0x41 };
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Heartbeats: bytes and struct, limits, refusals, and the example of doc/PROTOCOL.md. */
+/* Heartbeats: bytes and struct, limits, refusals, and the example of PROTOCOL.md. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -27,7 +27,7 @@ roll(void)
 	return rng ^= rng << 17;
 }
 
-/* The heartbeat of doc/PROTOCOL.md: 10.0.0.11 has just heard 10.0.0.12 and claims mymaster at epoch
+/* The heartbeat of PROTOCOL.md: 10.0.0.11 has just heard 10.0.0.12 and claims mymaster at epoch
  * 7. */
 static void
 example(struct heartbeat *hb)
@@ -413,7 +413,7 @@ random_bytes_do_no_harm(void **state)
 	}
 }
 
-/* ---- doc/PROTOCOL.md ---- */
+/* ---- PROTOCOL.md ---- */
 
 static void
 hexdump(const uint8_t *bytes, size_t len, char *text, size_t size)
@@ -432,7 +432,7 @@ hexdump(const uint8_t *bytes, size_t len, char *text, size_t size)
 static void
 the_example_in_the_protocol_is_what_the_code_writes(void **state)
 {
-	char *doc = source_read("doc/PROTOCOL.md"), want[2048];
+	char *doc = source_read("doc/internals/PROTOCOL.md"), want[2048];
 	struct heartbeat hb;
 	uint8_t bytes[HB_SIZE_MAX];
 	size_t len;

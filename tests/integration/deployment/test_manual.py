@@ -193,7 +193,7 @@ ALTERNATIVES = "./bootstrap demo", "ufw allow"
 
 def command_blocks():
     """The blocks for a shell in the whole manual. Each numbered step of the README is one, as the hosts differ."""
-    for page in REPO / "README.md", *sorted(REPO.glob("doc/*.md")):
+    for page in REPO / "README.md", *sorted(REPO.glob("doc/**/*.md")):
         for language, block in re.findall(r"^ *```(\w*)\n(.*?)^ *```", page.read_text(), re.S | re.M):
             block = textwrap.dedent(block)
             is_for_shell = language == "sh" or not language and re.match(r"# 1\.|\./|svip(d|ctl) |system|apt", block)
