@@ -195,3 +195,15 @@ conn_auth(struct conn *c, const char *user, const char *password)
 	send_all(c, "\r\n", 2);
 	return read_reply(c);
 }
+
+const char *
+conn_field(const redisReply *r, const char *name)
+{
+	for (size_t i = 0; r->type == REDIS_REPLY_ARRAY && i + 1 < r->elements; i += 2) {
+		if (r->element[i]->type == REDIS_REPLY_STRING &&
+		    r->element[i + 1]->type == REDIS_REPLY_STRING &&
+		    strcmp(r->element[i]->str, name) == 0)
+			return r->element[i + 1]->str;
+	}
+	return "";
+}

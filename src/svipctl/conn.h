@@ -44,4 +44,7 @@ redisReply *conn_vcommand(struct conn *, const char *format, va_list);
 /* Sends AUTH, and leaves no copy of the password in memory. `user` may be NULL. */
 redisReply *conn_auth(struct conn *, const char *user, const char *password);
 
+/* Returns a value from a reply that lists names and values, or "" if it lacks the name. */
+const char *conn_field(const redisReply *, const char *name);
+
 #endif

@@ -37,7 +37,7 @@ config_generate(const struct given *g)
 	setup_vips_check(&vips, &f);
 	check_passwords(&f, &given);
 	for (size_t i = 0; i < vips.left_out.n; i++)
-		generate_complain(generate_field(vips.left_out.master[i], "name"),
+		generate_complain(conn_field(vips.left_out.master[i], "name"),
 		    "this master is left out, because no --vip names it");
 	(void)generate_warn_of_missing_servers(&f);
 	generate_warn_if_exposed(given.password_file);

@@ -48,14 +48,14 @@ ask_address(const struct generate_access *access, const struct svip_host *other,
 	open_sentinel(&c, access, other);
 	for (size_t m = 0; m < masters->n && !found; m++) {
 		redisReply *r = generate_command(
-		    &c, "SENTINEL SENTINELS %s", generate_field(masters->master[m], "name"));
+		    &c, "SENTINEL SENTINELS %s", conn_field(masters->master[m], "name"));
 
 		for (size_t i = 0; r != NULL && i < r->elements && !found; i++) {
 			const redisReply *one = r->element[i];
 
-			found = strcmp(generate_field(one, "runid"), id) == 0 &&
-			        svip_host_parse(generate_field(one, "ip"),
-			            (uint16_t)atoi(generate_field(one, "port")), address);
+			found = strcmp(conn_field(one, "runid"), id) == 0 &&
+			        svip_host_parse(conn_field(one, "ip"),
+			            (uint16_t)atoi(conn_field(one, "port")), address);
 		}
 		freeReplyObject(r);
 	}

@@ -26,8 +26,8 @@ enum replica_kind {
 static bool
 is_down(const redisReply *r)
 {
-	return strstr(generate_field(r, "flags"), "s_down") != NULL ||
-	       strstr(generate_field(r, "flags"), "disconnected") != NULL;
+	return strstr(conn_field(r, "flags"), "s_down") != NULL ||
+	       strstr(conn_field(r, "flags"), "disconnected") != NULL;
 }
 
 /*
@@ -128,9 +128,9 @@ add_reader(struct generate_found *f, const struct svip_host *h)
 static enum replica_kind
 classify_replica(const redisReply *r)
 {
-	if (strcmp(generate_field(r, "slave-priority"), "0") != 0)
+	if (strcmp(conn_field(r, "slave-priority"), "0") != 0)
 		return REPLICA_ORDINARY;
-	return !is_down(r) && strcmp(generate_field(r, "master-link-status"), "ok") == 0
+	return !is_down(r) && strcmp(conn_field(r, "master-link-status"), "ok") == 0
 	           ? REPLICA_READER
 	           : REPLICA_UNSURE;
 }
@@ -204,9 +204,9 @@ add_unlisted(struct generate_found *f, const struct given *g, const char *name,
 			const redisReply *one = listed->element[k];
 			struct svip_addr b;
 
-			if (atoi(generate_field(one, "port")) != h->port)
+			if (atoi(conn_field(one, "port")) != h->port)
 				continue;
-			b = resolve(f, generate_field(one, "ip"));
+			b = resolve(f, conn_field(one, "ip"));
 			known = svip_addr_same(&a, &b);
 		}
 		if (!known)
@@ -247,7 +247,7 @@ note_local_redis(struct generate_found *f, const char *name, const redisReply *r
 {
 	struct svip_addr a;
 
-	if (!is_down(redis) && look_up(f, generate_field(redis, "ip"), &a) == 0 &&
+	if (!is_down(redis) && look_up(f, conn_field(redis, "ip"), &a) == 0 &&
 	    generate_is_local(&a))
 		generate_includes_add(&f->includes, &f->sentinel, name, redis);
 }
@@ -255,8 +255,8 @@ note_local_redis(struct generate_found *f, const char *name, const redisReply *r
 static bool
 has_same_address(const redisReply *a, const redisReply *b)
 {
-	return strcmp(generate_field(a, "ip"), generate_field(b, "ip")) == 0 &&
-	       strcmp(generate_field(a, "port"), generate_field(b, "port")) == 0;
+	return strcmp(conn_field(a, "ip"), conn_field(b, "ip")) == 0 &&
+	       strcmp(conn_field(a, "port"), conn_field(b, "port")) == 0;
 }
 
 /* Returns true if a Sentinel announces the address of the master, or of a connected replica. */
@@ -267,7 +267,7 @@ announces_redis(const redisReply *sentinel, const redisReply *master, const redi
 		const redisReply *replica = replicas->element[i];
 
 		if (has_same_address(sentinel, replica) && !is_down(replica) &&
-		    strcmp(generate_field(replica, "master-link-status"), "ok") == 0)
+		    strcmp(conn_field(replica, "master-link-status"), "ok") == 0)
 			return true;
 	}
 	return has_same_address(sentinel, master) && !is_down(master);
@@ -277,20 +277,20 @@ announces_redis(const redisReply *sentinel, const redisReply *master, const redi
 static void
 add_other_sentinels(struct generate_found *f, const redisReply *master, const redisReply *replicas)
 {
-	const char *name = generate_field(master, "name");
+	const char *name = conn_field(master, "name");
 	redisReply *r = generate_ask(&f->sentinel, name, "SENTINEL SENTINELS %s", name);
 
 	for (size_t i = 0; i < r->elements; i++) {
-		uint16_t port = (uint16_t)atoi(generate_field(r->element[i], "port"));
+		uint16_t port = (uint16_t)atoi(conn_field(r->element[i], "port"));
 		struct svip_host h;
 
-		if (port == 0 || !svip_host_parse(generate_field(r->element[i], "ip"), port, &h))
+		if (port == 0 || !svip_host_parse(conn_field(r->element[i], "ip"), port, &h))
 			continue;
 		if (announces_redis(r->element[i], master, replicas))
 			generate_fail(text_host(&h),
 			    "a Sentinel announces this as its address, but it is a Redis, so that Sentinel can't be asked for its vote: in each sentinel.conf, remove `sentinel announce-port`, or give it the port at which the others reach that Sentinel; then restart the changed Sentinels, one at a time");
 		if (!is_down(r->element[i]) ||
-		    atoll(generate_field(r->element[i], "last-ok-ping-reply")) < SILENT_MS)
+		    atoll(conn_field(r->element[i], "last-ok-ping-reply")) < SILENT_MS)
 			add_sentinel(f, &h);
 		else if (f->n_down < GENERATE_DOWN_MAX &&
 		         svip_host_find(&h, f->down, f->n_down) == -1)
@@ -306,14 +306,14 @@ add_other_sentinels(struct generate_found *f, const redisReply *master, const re
 static bool
 is_learning(const redisReply *master)
 {
-	const char *age = generate_field(master, "role-reported-time");
+	const char *age = conn_field(master, "role-reported-time");
 
-	if (generate_field(master, "runid")[0] == '\0' &&
-	    strcmp(generate_field(master, "num-slaves"), "0") == 0)
+	if (conn_field(master, "runid")[0] == '\0' &&
+	    strcmp(conn_field(master, "num-slaves"), "0") == 0)
 		return true;
 	/* The usual quorum is the smallest majority. */
 	return age[0] != '\0' && atoll(age) < HELLO_MS &&
-	       generate_count_sentinels(master) < 2LL * atoi(generate_field(master, "quorum")) - 1;
+	       generate_count_sentinels(master) < 2LL * atoi(conn_field(master, "quorum")) - 1;
 }
 
 static void
@@ -321,37 +321,37 @@ look_at_master(struct generate_found *f, const struct given *g, const redisReply
 {
 	/* These fields are copied into the file verbatim, so validate them like names. */
 	static const char *const told[] = { "port", "quorum", "down-after-milliseconds" };
-	const char *name = generate_field(master, "name");
+	const char *name = conn_field(master, "name");
 	redisReply *r;
 	long unlisted;
 
 	for (size_t i = 0; i < sizeof(told) / sizeof(told[0]); i++) {
-		if (svip_name_fault(generate_field(master, told[i])) != NULL)
+		if (svip_name_fault(conn_field(master, told[i])) != NULL)
 			generate_fail(text_host(&f->asked),
 			    text_of("a master's %s is not valid for svipd", told[i]));
 	}
-	if (!is_port(generate_field(master, "port")))
+	if (!is_port(conn_field(master, "port")))
 		generate_fail(name,
 		    text_of(
 		        "Sentinel monitors this master at port %s: give it a port from 1 to 65535",
-		        generate_field(master, "port")));
+		        conn_field(master, "port")));
 	r = generate_ask(&f->sentinel, name, "SENTINEL REPLICAS %s", name);
-	add_node(f, generate_field(master, "ip"), (uint16_t)atoi(generate_field(master, "port")),
+	add_node(f, conn_field(master, "ip"), (uint16_t)atoi(conn_field(master, "port")),
 	    !is_down(master));
 	for (size_t i = 0; i < r->elements; i++)
-		add_replica(f, g, name, generate_field(r->element[i], "ip"),
-		    atoi(generate_field(r->element[i], "port")), !is_down(r->element[i]),
+		add_replica(f, g, name, conn_field(r->element[i], "ip"),
+		    atoi(conn_field(r->element[i], "port")), !is_down(r->element[i]),
 		    classify_replica(r->element[i]));
 	note_local_redis(f, name, master);
 	for (size_t i = 0; i < r->elements; i++)
 		note_local_redis(f, name, r->element[i]);
-	unlisted = atol(generate_field(master, "num-slaves")) - (long)r->elements;
+	unlisted = atol(conn_field(master, "num-slaves")) - (long)r->elements;
 	if (unlisted > 0)
 		add_unlisted(f, g, name, r, unlisted);
 	add_other_sentinels(f, master, r);
 	if (is_learning(master))
 		f->learning = name;
-	if (generate_count_sentinels(master) < atoi(generate_field(master, "quorum")))
+	if (generate_count_sentinels(master) < atoi(conn_field(master, "quorum")))
 		f->below_quorum = master;
 	freeReplyObject(r);
 }
@@ -378,7 +378,7 @@ generate_runs_at(
 {
 	struct svip_addr a;
 
-	return look_up(f, generate_field(server, "ip"), &a) == 0 && svip_addr_same(&a, addr);
+	return look_up(f, conn_field(server, "ip"), &a) == 0 && svip_addr_same(&a, addr);
 }
 
 bool
@@ -410,15 +410,15 @@ static void
 check_hosts(const struct generate_found *f, size_t i)
 {
 	const redisReply *master = f->masters.master[i];
-	const char *port = generate_field(master, "port");
+	const char *port = conn_field(master, "port");
 	uint32_t hosts = f->hosts[i], all = (1u << f->n_nodes) - 1;
 
 	for (size_t k = 0; k < f->masters.n && hosts != all; k++) {
-		if (strcmp(generate_field(f->masters.master[k], "port"), port) == 0)
+		if (strcmp(conn_field(f->masters.master[k], "port"), port) == 0)
 			hosts |= f->hosts[k];
 	}
 	if (hosts != all && !is_learning(master))
-		generate_complain(generate_field(master, "name"),
+		generate_complain(conn_field(master, "name"),
 		    text_of(
 		        "Sentinel knows no Redis of this master on %s, so that node would never be ready: run a replica there, or split this file into one for each set of hosts, with its own cluster name and nodes",
 		        text_addr(&f->node[__builtin_ctz(~hosts)])));
@@ -519,8 +519,8 @@ check_certificates(struct generate_found *f, const struct given *g)
 struct svip_host
 generate_locate_master(const struct generate_found *f, size_t i)
 {
-	return host_at(resolve(f, generate_field(f->masters.master[i], "ip")),
-	    (uint16_t)atoi(generate_field(f->masters.master[i], "port")));
+	return host_at(resolve(f, conn_field(f->masters.master[i], "ip")),
+	    (uint16_t)atoi(conn_field(f->masters.master[i], "port")));
 }
 
 void

@@ -95,8 +95,6 @@ enum generate_fault generate_try(
     const struct generate_tls *, const struct svip_host *, const char **why);
 /* Returns true if the reply is an error that begins with this text. The reply may be NULL. */
 bool generate_is_error(const redisReply *, const char *begin);
-/* Returns a field's value from a flat array of names and values, or "" if it is missing. */
-const char *generate_field(const redisReply *, const char *name);
 
 enum { GENERATE_NAMES_MAX = 16 };
 

@@ -37,13 +37,13 @@ static int
 count_modules(const redisReply *info, const redisReply *redis, bool with_tls)
 {
 	static const struct generate_tls plain;
-	uint16_t port = (uint16_t)atoi(generate_field(redis, "port"));
+	uint16_t port = (uint16_t)atoi(conn_field(redis, "port"));
 	int modules = config_reply_modules(info);
 	struct generate_conn c;
 	struct svip_host host;
 	redisReply *stats;
 
-	if (modules == 0 || with_tls || !svip_host_parse(generate_field(redis, "ip"), port, &host))
+	if (modules == 0 || with_tls || !svip_host_parse(conn_field(redis, "ip"), port, &host))
 		return modules;
 	generate_open(&c, &plain, &host);
 	stats = generate_command(&c, "INFO commandstats");
@@ -57,7 +57,7 @@ void
 generate_includes_add(struct generate_includes *all, struct generate_conn *sentinel,
     const char *name, const redisReply *redis)
 {
-	const char *run_id = generate_field(redis, "runid");
+	const char *run_id = conn_field(redis, "runid");
 	redisReply *cache;
 	const redisReply *info;
 

@@ -17,7 +17,7 @@ static const char example_name[] = "mymaster";
 static const char *
 name_of(const redisReply *master)
 {
-	return generate_field(master, "name");
+	return conn_field(master, "name");
 }
 
 /* Returns port 0 if the address is not valid. */
@@ -26,8 +26,8 @@ host_of(const redisReply *master)
 {
 	struct svip_host host;
 
-	return svip_host_parse(generate_field(master, "ip"),
-	           (uint16_t)atoi(generate_field(master, "port")), &host)
+	return svip_host_parse(
+	           conn_field(master, "ip"), (uint16_t)atoi(conn_field(master, "port")), &host)
 	           ? host
 	           : (struct svip_host){ .port = 0 };
 }
@@ -96,7 +96,7 @@ refuse_loopback(
 		warnx(
 		    "if you need it, add it again with its host's network address, and restore its settings with SENTINEL SET: %s SENTINEL MONITOR %s ADDRESS %u %d",
 		    generate_masters_cli(sentinel, g), name_of(master), host.port,
-		    atoi(generate_field(master, "quorum")));
+		    atoi(conn_field(master, "quorum")));
 	}
 	if (found)
 		exit(FAILED);

@@ -9,7 +9,7 @@
 long long
 generate_count_sentinels(const redisReply *master)
 {
-	return 1LL + atoi(generate_field(master, "num-other-sentinels"));
+	return 1LL + atoi(conn_field(master, "num-other-sentinels"));
 }
 
 const char *
@@ -41,10 +41,10 @@ generate_warn_of_missing_servers(const struct generate_found *f)
 		        "only this Sentinel was found, although there are replicas, so no failover is possible if its host fails: run at least three that can reach each other; that needs the same `requirepass` in each sentinel.conf, which every application that asks Sentinel then needs, too, or else `protected-mode no`, which lets everybody who can reach a Sentinel control it; then wait 30 s, and %s",
 		        generate_advise_redo(f)));
 	else if (f->below_quorum != NULL)
-		generate_complain(generate_field(f->below_quorum, "name"),
+		generate_complain(conn_field(f->below_quorum, "name"),
 		    text_of(
 		        "this master's quorum needs %s Sentinels, but only %lld can be found, so svipd.conf may lack hosts: make sure that Redis and Sentinel run on all hosts, and can reach each other; then wait 30 s, and %s",
-		        generate_field(f->below_quorum, "quorum"),
+		        conn_field(f->below_quorum, "quorum"),
 		        generate_count_sentinels(f->below_quorum), generate_advise_redo(f)));
 	else
 		return false;

@@ -198,14 +198,13 @@ print_instance(const struct generate_target *to, const struct generate_found *f,
     const struct given *g, int i, bool routed)
 {
 	const redisReply *master = f->masters.master[i];
-	const char *name = generate_field(master, "name"), *port = generate_field(master, "port"),
-	           *quorum = generate_field(master, "quorum");
+	const char *name = conn_field(master, "name"), *port = conn_field(master, "port"),
+	           *quorum = conn_field(master, "quorum");
 	const char *interface = generate_choose_interface(f, to->vip, to->n_vips, name);
 
 	fprintf(to->out, "\n# Now at %s, port %s; down after %s ms, quorum %s.\n",
-	    generate_field(master, "ip"), port, generate_field(master, "down-after-milliseconds"),
-	    quorum);
-	print_short_timeout(to, name, generate_field(master, "down-after-milliseconds"));
+	    conn_field(master, "ip"), port, conn_field(master, "down-after-milliseconds"), quorum);
+	print_short_timeout(to, name, conn_field(master, "down-after-milliseconds"));
 	fprintf(to->out, "vip \"%s\" {\n\tinterface = \"%s\"%s\n", name,
 	    interface == NULL ? "eth0" : interface,
 	    interface == NULL ? " # a guess: this host is not a node" : "");
@@ -233,7 +232,7 @@ generate_print_file(
 		    "# Review it, %scheck it with svipd -t, and copy it to every node. svipd.conf(5) describes every key.\n",
 		    text_host(&f->asked), to->n_vips == 0 ? "fill in the addresses, " : "");
 	fprintf(to->out, "cluster   = \"%s\" # a unique name for this cluster\n",
-	    generate_field(f->masters.master[0], "name"));
+	    conn_field(f->masters.master[0], "name"));
 	print_lists(to, f);
 	if (routed)
 		print_routed(to, f);

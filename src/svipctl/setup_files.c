@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "os/same_file.h"
 #include "util/text.h"
 
 /* ---- collecting ---- */
@@ -96,11 +97,10 @@ allocate_content(struct setup_file *file, size_t size)
 bool
 setup_files_is_at(const struct setup_files *all, const char *name, const char *path)
 {
-	struct stat one, other;
+	struct stat st;
 
-	return path != NULL && stat(path, &one) == 0 && S_ISREG(one.st_mode) &&
-	       stat(text_of("%s/%s", all->directory, name), &other) == 0 &&
-	       one.st_dev == other.st_dev && one.st_ino == other.st_ino;
+	return path != NULL && stat(path, &st) == 0 && S_ISREG(st.st_mode) &&
+	       is_same_file(path, text_of("%s/%s", all->directory, name));
 }
 
 const char *

@@ -22,7 +22,7 @@ wipe_password(void)
 static const char *
 name_master(const struct generate_found *f, size_t i)
 {
-	return generate_field(f->masters.master[i], "name");
+	return conn_field(f->masters.master[i], "name");
 }
 
 /* Exits if the master gives no answer, because its login would then be a guess. */

@@ -22,10 +22,10 @@ print_cluster(const struct generate_found *f, const struct setup_vips *vips)
 	printf("Found:\n");
 	for (size_t i = 0; i < f->masters.n; i++) {
 		const redisReply *master = f->masters.master[i];
-		const char *name = generate_field(master, "name");
+		const char *name = conn_field(master, "name");
 
 		printf("  master     %s at %s, port %s, with the VIP", name,
-		    generate_field(master, "ip"), generate_field(master, "port"));
+		    conn_field(master, "ip"), conn_field(master, "port"));
 		for (const struct generate_vip *v = vips->vip; v < vips->vip + vips->n; v++) {
 			if (strcmp(v->master, name) == 0)
 				printf(" %s", v->text);
@@ -62,7 +62,7 @@ print_notes(const struct generate_found *f, const struct given *g, const struct 
 {
 	for (size_t i = 0; i < vips->left_out.n; i++)
 		print_note(text_of("The master %s is left out, because no --vip names it.",
-		    generate_field(vips->left_out.master[i], "name")));
+		    conn_field(vips->left_out.master[i], "name")));
 	for (const struct generate_vip *v = vips->vip; v < vips->vip + vips->n; v++) {
 		const char *interface = generate_choose_interface(f, vips->vip, vips->n, v->master);
 
@@ -153,7 +153,7 @@ print_steps(const struct generate_found *f, const struct setup_files *files)
 	       "\n# Now point all applications at the VIP, unless they use Sentinel.\n"
 	       "# on any node, once they do: move the master and the VIP to another host\n"
 	       "svipctl wait-ready && %s\n",
-	    markup_plain(markup_handover(generate_field(f->masters.master[0], "name"), "")));
+	    markup_plain(markup_handover(conn_field(f->masters.master[0], "name"), "")));
 }
 
 void

@@ -63,7 +63,7 @@ list_masters(const struct generate_masters *masters)
 
 	for (size_t i = 0; i < masters->n; i++)
 		text = text_of(
-		    "%s%s%s", text, i > 0 ? ", " : "", generate_field(masters->master[i], "name"));
+		    "%s%s%s", text, i > 0 ? ", " : "", conn_field(masters->master[i], "name"));
 	text_fit(list, sizeof(list), text);
 	return list;
 }
@@ -75,9 +75,9 @@ find_master(struct generate_vip *v, const struct generate_masters *masters)
 	const char *names;
 
 	if (v->master[0] == '\0' && masters->n == 1)
-		text_fit(v->master, sizeof(v->master), generate_field(masters->master[0], "name"));
+		text_fit(v->master, sizeof(v->master), conn_field(masters->master[0], "name"));
 	for (size_t i = 0; i < masters->n; i++) {
-		if (strcmp(v->master, generate_field(masters->master[i], "name")) == 0)
+		if (strcmp(v->master, conn_field(masters->master[i], "name")) == 0)
 			return;
 	}
 	names = list_masters(masters);
@@ -100,7 +100,7 @@ setup_vips_assign(struct setup_vips *all, struct generate_masters *masters)
 	for (int k = 0; k < all->n; k++)
 		find_master(&all->vip[k], masters);
 	for (size_t i = 0; i < masters->n; i++) {
-		const char *name = generate_field(masters->master[i], "name");
+		const char *name = conn_field(masters->master[i], "name");
 		int n = 0;
 
 		for (int k = 0; k < all->n; k++)
@@ -140,7 +140,7 @@ refuse_address_of_master(const struct generate_vip *v, const struct generate_fou
 		generate_fail(text_of("--vip %s", v->text),
 		    text_of(
 		        "is a host's own address, because Sentinel monitors the master %s there; give each master an unused address of its own. If it is only a second address of that host, or your present VIP, the Sentinels and replicas must stop using it: follow \"Point the Sentinels at the master\" in RUNBOOK.md, with the host's main address, and run the command again",
-		        generate_field(masters->master[i], "name")));
+		        conn_field(masters->master[i], "name")));
 	}
 }
 

@@ -14,7 +14,6 @@
 #include "client.h"
 #include "conf/conf.h"
 #include "field.h"
-#include "setup_in.h"
 #include "units.h"
 #include "util/text.h"
 

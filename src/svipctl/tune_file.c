@@ -53,15 +53,6 @@ tune_file_read_number(const char *path, const char *label)
 	return isdigit((unsigned char)*rest) ? strtoll(rest, NULL, 10) : -1;
 }
 
-bool
-tune_file_is_same(const char *a, const char *b)
-{
-	struct stat one, other;
-
-	return stat(a, &one) == 0 && stat(b, &other) == 0 && one.st_dev == other.st_dev &&
-	       one.st_ino == other.st_ino;
-}
-
 const char *
 tune_file_check_writing(const char *path)
 {

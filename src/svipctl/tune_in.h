@@ -96,7 +96,6 @@ const char *tune_file_find_line(const char *path, const char *begin);
 bool tune_file_has_line(const char *path, const char *line);
 /* Reads the number that follows `label` at the start of a line. Returns -1 if there is none. */
 long long tune_file_read_number(const char *path, const char *label);
-bool tune_file_is_same(const char *a, const char *b);
 /* Tests whether the file could be written, or be made with its directories. */
 const char *tune_file_check_writing(const char *path);
 /* Appends lines to a file and syncs it. With `create`, it makes the file and its directories. */

@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "os/same_file.h"
 #include "redis_file.h"
 #include "units.h"
 #include "util/text.h"
@@ -85,7 +86,7 @@ add_unit(struct search *s, const char *name, const json_t *unit)
 		add_name(s->files, word);
 		for (int i = 0; i < t->set->n_instances; i++) {
 			if (unit != t->neighbour[i].unit &&
-			    tune_file_is_same(word, t->neighbour[i].file))
+			    is_same_file(word, t->neighbour[i].file))
 				note_reader(&t->neighbour[i], name);
 		}
 	}
@@ -111,7 +112,7 @@ on_include(void *ctx, const char *path)
 	const struct tune *t = s->tune;
 
 	for (int i = 0; i < t->set->n_instances; i++) {
-		if (tune_file_is_same(path, t->neighbour[i].file))
+		if (is_same_file(path, t->neighbour[i].file))
 			note_reader(&t->neighbour[i], s->reader);
 	}
 }
@@ -121,7 +122,7 @@ find_same_main_file(struct tune *t, int instance)
 {
 	for (int i = 0; i < t->set->n_instances; i++) {
 		if (i != instance &&
-		    tune_file_is_same(t->neighbour[i].file, t->neighbour[instance].file))
+		    is_same_file(t->neighbour[i].file, t->neighbour[instance].file))
 			note_reader(&t->neighbour[instance],
 			    text_of("the start of %s", text_host(&t->set->instance[i].redis)));
 	}

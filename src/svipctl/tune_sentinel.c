@@ -73,9 +73,8 @@ read_values(const struct tune *t, struct sentinels *all, const char *master, enu
 		value[i] = SETTING_UNKNOWN;
 		if (reply == NULL)
 			continue;
-		value[i] = config_value_number(generate_field(reply, setup_name(key)));
-		fails_over |=
-		    strstr(generate_field(reply, "flags"), "failover_in_progress") != NULL;
+		value[i] = config_value_number(conn_field(reply, setup_name(key)));
+		fails_over |= strstr(conn_field(reply, "flags"), "failover_in_progress") != NULL;
 		freeReplyObject(reply);
 	}
 	return fails_over;
@@ -145,7 +144,7 @@ tune_monitor(struct tune *t, struct sentinels *all, int sentinel, const char *ma
 	}
 	for (int key = SETUP_REDIS_KEYS; key < SETUP_KEYS; key++)
 		tune_timeout(t, all, &m, (enum setup_key)key,
-		    config_value_number(generate_field(reply, setup_name((enum setup_key)key))));
+		    config_value_number(conn_field(reply, setup_name((enum setup_key)key))));
 	freeReplyObject(reply);
 }
 

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "field.h"
+#include "os/same_file.h"
 #include "units.h"
 #include "util/text.h"
 
@@ -46,19 +47,15 @@ tune_connect(struct conn *c, const struct set_auth *auth, const struct svip_host
 	return why;
 }
 
+/* The longest value is a replica's line, which has its host name. */
+enum { INFO_VALUE_MAX = 512 };
+
 const char *
 tune_info_text(const redisReply *info, const char *name)
 {
-	char label[SVIP_NAME_MAX];
-	const char *at = NULL;
+	char value[INFO_VALUE_MAX];
 
-	snprintf(label, sizeof(label), "\n%s:", name);
-	if (info != NULL && info->type == REDIS_REPLY_STRING)
-		at = strstr(info->str, label);
-	if (at == NULL)
-		return "";
-	at += strlen(label);
-	return text_of("%.*s", (int)strcspn(at, "\r\n"), at);
+	return config_reply_field(info, name, value, sizeof(value)) ? text_of("%s", value) : "";
 }
 
 long long
@@ -202,12 +199,12 @@ tune_server_append(const struct tune_server *s, const char *lines)
 static bool
 shares_this_system(long long pid, const char *directory, const char *file)
 {
-	if (!tune_file_is_same(text_of("/proc/%lld/ns/net", pid), "/proc/self/ns/net"))
+	if (!is_same_file(text_of("/proc/%lld/ns/net", pid), "/proc/self/ns/net"))
 		return false;
-	if (file[0] != '\0' && !tune_file_is_same(text_of("/proc/%lld/root%s", pid, file), file))
+	if (file[0] != '\0' && !is_same_file(text_of("/proc/%lld/root%s", pid, file), file))
 		return false;
 	if (directory != NULL)
-		return tune_file_is_same(text_of("/proc/%lld/cwd", pid), directory);
+		return is_same_file(text_of("/proc/%lld/cwd", pid), directory);
 	return strstr(tune_file_find_line(text_of("/proc/%lld/comm", pid), "") ?: "", "-server") !=
 	       NULL;
 }

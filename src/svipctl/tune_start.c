@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "os/same_file.h"
 #include "redis_file.h"
 #include "units.h"
 #include "util/text.h"
@@ -100,7 +101,7 @@ static bool
 is_same_value(const struct dependency *d, const char *saved, const char *running)
 {
 	if (d->built_in == NULL)
-		return saved[0] != '/' || tune_file_is_same(saved, running);
+		return saved[0] != '/' || is_same_file(saved, running);
 	return strcmp(normalise_value(saved), normalise_value(running)) == 0;
 }
 

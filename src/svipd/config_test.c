@@ -13,6 +13,7 @@
 
 #include "conf/conf.h"
 #include "os/priv.h"
+#include "os/same_file.h"
 #include "util/text.h"
 
 /*
@@ -24,15 +25,6 @@ static bool
 starts_as_own_user(const struct settings *set)
 {
 	return access("/run/systemd/system", F_OK) == 0 && conf_has_service_user(set);
-}
-
-static bool
-is_same_file(const char *a, const char *b)
-{
-	struct stat one, other;
-
-	return stat(a, &one) == 0 && stat(b, &other) == 0 && one.st_dev == other.st_dev &&
-	       one.st_ino == other.st_ino;
 }
 
 /*

@@ -127,7 +127,7 @@ verdict "the main process uses only the entry point of the control process" \
 verdict "conf does not use Redis connections, fencing or addresses" "$(includes conf | grep -E ':(ev\.h|(redis|fence|vip)/)')"
 verdict "svipctl uses only util, wire, and what setup and tune need without a daemon" \
     "$(includes svipctl | grep -E ":(ev\.h|($(echo "${layers#util wire } $features" | tr ' ' '|'))/)" |
-    grep -vE ':(net/tls|net/listen_probe|conf/conf|cluster/recommendation)\.h$')"
+    grep -vE ':(net/tls|net/listen_probe|os/same_file|conf/conf|cluster/recommendation)\.h$')"
 verdict "only core includes its own headers" "$(includes . | grep -E ':core/')"
 verdict "private headers (*_in.h) stay in their directory" "$(includes . | grep -E '/[a-z_]+_in\.h$')"
 verdict "the shared types include the C library and netinet/in.h only" \
