@@ -11,12 +11,11 @@
 #include <linux/if_packet.h>
 #include <poll.h>
 #include <stddef.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
-
-#include "commands.h"
 
 enum {
 	TRIES = 3,           /* PROBE_NUM of RFC 5227 */
@@ -126,10 +125,10 @@ wait_for_answers(struct address_probe *all, int n, long ms)
 		{ echo_fd, POLLIN, 0 } };
 
 	if (timer == -1 || timerfd_settime(timer, 0, &after, NULL) == -1)
-		err(FAILED, "timerfd");
+		err(EXIT_FAILURE, "timerfd");
 	while (ready[0].revents == 0) {
 		if (poll(ready, sizeof(ready) / sizeof(ready[0]), -1) == -1 && errno != EINTR)
-			err(FAILED, "poll");
+			err(EXIT_FAILURE, "poll");
 		read_answers(arp_fd, all, n);
 		read_answers(nd_fd, all, n);
 		read_answers(echo_fd, all, n);

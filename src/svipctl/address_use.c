@@ -7,15 +7,13 @@
 
 #include <err.h>
 #include <errno.h>
-#include <ifaddrs.h>
-#include <net/if_arp.h>
-#include <netpacket/packet.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "address_probe.h"
 #include "address_resolve.h"
-#include "commands.h"
+#include "interfaces.h"
 #include "util/text.h"
 
 enum {
@@ -31,7 +29,6 @@ struct round {
 };
 
 struct inquiry {
-	struct ifaddrs *own; /* this host's interfaces and addresses */
 	const struct svip_addr *node;
 	int n_nodes;
 	struct round probes;   /* for the addresses and the nodes */
@@ -40,82 +37,29 @@ struct inquiry {
 
 /* ---- this host ---- */
 
-/* An IPv4 address may have a label, such as eth0:1, in place of its interface's name. */
-static bool
-is_on_interface(const struct ifaddrs *a, const char *interface)
-{
-	size_t len = strcspn(a->ifa_name, ":");
-
-	return strlen(interface) == len && strncmp(a->ifa_name, interface, len) == 0;
-}
-
-/* Returns this host's entry with exactly that address, or NULL. */
-static const struct ifaddrs *
-find_own_address(const struct inquiry *q, const struct svip_addr *addr)
-{
-	for (const struct ifaddrs *a = q->own; a != NULL; a = a->ifa_next) {
-		struct svip_addr own;
-
-		if (a->ifa_addr != NULL && svip_addr_from(a->ifa_addr, &own) &&
-		    svip_addr_same(&own, addr))
-			return a;
-	}
-	return NULL;
-}
-
-/* Returns an entry whose subnet contains the address, or NULL. An empty name means any. */
-static const struct ifaddrs *
-find_subnet(const struct inquiry *q, const struct svip_addr *addr, const char *interface)
-{
-	for (const struct ifaddrs *a = q->own; a != NULL; a = a->ifa_next) {
-		struct svip_addr own, mask;
-
-		if (a->ifa_addr == NULL || a->ifa_netmask == NULL ||
-		    (interface[0] != '\0' && !is_on_interface(a, interface)))
-			continue;
-		if (svip_addr_from(a->ifa_addr, &own) && svip_addr_from(a->ifa_netmask, &mask) &&
-		    svip_addr_beside(addr, &own, &mask))
-			return a;
-	}
-	return NULL;
-}
-
 /* Finds the interface's first IPv4 address. Returns false if it has none. */
 static bool
-find_ipv4_address(const struct inquiry *q, const char *interface, struct svip_addr *found)
+find_ipv4_address(const char *interface, struct svip_addr *found)
 {
-	for (const struct ifaddrs *a = q->own; a != NULL; a = a->ifa_next) {
-		if (a->ifa_addr != NULL && a->ifa_addr->sa_family == AF_INET &&
-		    is_on_interface(a, interface))
-			return svip_addr_from(a->ifa_addr, found);
+	const struct interfaces *own = interfaces_get();
+
+	for (int i = 0; i < own->n_addresses; i++) {
+		if (own->address[i].addr.family == 4 &&
+		    strcmp(own->address[i].interface, interface) == 0) {
+			*found = own->address[i].addr;
+			return true;
+		}
 	}
 	return false;
 }
 
-/* Returns the entry of the interface itself, or NULL. */
-static const struct ifaddrs *
-find_interface(const struct inquiry *q, const char *interface)
-{
-	for (const struct ifaddrs *a = q->own; a != NULL; a = a->ifa_next) {
-		if (a->ifa_addr != NULL && a->ifa_addr->sa_family == AF_PACKET &&
-		    is_on_interface(a, interface))
-			return a;
-	}
-	return NULL;
-}
-
-static const struct sockaddr_ll *
-get_link(const struct ifaddrs *interface)
-{
-	return (const void *)interface->ifa_addr;
-}
-
 static bool
-is_own_mac(const struct inquiry *q, const uint8_t *mac)
+is_own_mac(const uint8_t *mac)
 {
-	for (const struct ifaddrs *a = q->own; a != NULL; a = a->ifa_next) {
-		if (a->ifa_addr != NULL && a->ifa_addr->sa_family == AF_PACKET &&
-		    memcmp(get_link(a)->sll_addr, mac, ARP_ND_MAC_LEN) == 0)
+	const struct interfaces *own = interfaces_get();
+
+	for (int i = 0; i < own->n_interfaces; i++) {
+		if (memcmp(own->interface[i].mac, mac, ARP_ND_MAC_LEN) == 0)
 			return true;
 	}
 	return false;
@@ -125,7 +69,7 @@ static bool
 is_node(const struct inquiry *q)
 {
 	for (int i = 0; i < q->n_nodes; i++) {
-		if (find_own_address(q, &q->node[i]) != NULL)
+		if (interfaces_have_address(&q->node[i]))
 			return true;
 	}
 	return false;
@@ -133,17 +77,19 @@ is_node(const struct inquiry *q)
 
 /* Returns why nobody can be asked on the address's interface, or NULL. */
 static const char *
-find_obstacle(const struct inquiry *q, const struct address_use *u)
+find_obstacle(const struct address_use *u)
 {
-	const struct ifaddrs *a = find_interface(q, u->interface);
+	const struct interface *link = interfaces_find(u->interface);
 
+	if (interfaces_get()->n_interfaces == 0)
+		return "the interfaces cannot be listed";
 	if (u->interface[0] == '\0')
 		return "the address is in none of this host's subnets";
-	if (a == NULL)
+	if (link == NULL)
 		return "this host has no such interface";
-	if (get_link(a)->sll_hatype != ARPHRD_ETHER || (a->ifa_flags & IFF_NOARP) != 0)
+	if (!link->is_ethernet || (link->flags & IFF_NOARP) != 0)
 		return "that interface uses neither ARP nor neighbour discovery";
-	return (a->ifa_flags & IFF_RUNNING) == 0 ? "that interface is down" : NULL;
+	return (link->flags & IFF_RUNNING) == 0 ? "that interface is down" : NULL;
 }
 
 /* ---- the questions ---- */
@@ -163,7 +109,7 @@ add_question(struct round *r, int ifindex, const struct svip_addr *target)
 {
 	r->probe = reallocarray(r->probe, (size_t)r->n + 1, sizeof(*r->probe));
 	if (r->probe == NULL)
-		err(FAILED, NULL);
+		err(EXIT_FAILURE, NULL);
 	r->probe[r->n] = (struct address_probe){ .ifindex = ifindex, .target = *target };
 	return &r->probe[r->n++];
 }
@@ -173,17 +119,15 @@ add_question(struct round *r, int ifindex, const struct svip_addr *target)
  * (RFC 4291, appendix A).
  */
 static struct svip_addr
-choose_link_local(const struct inquiry *q, const char *interface)
+choose_link_local(const char *interface)
 {
-	const uint8_t *mac = get_link(find_interface(q, interface))->sll_addr;
+	const uint8_t *mac = interfaces_find(interface)->mac;
 	struct svip_addr addr = { 6, 128,
 		{ 0xfe, 0x80, [8] = mac[0] ^ 2, mac[1], mac[2], 0xff, 0xfe, mac[3], mac[4],
 		    mac[5] } };
-	const struct ifaddrs *own = find_subnet(q, &addr, interface);
+	const struct interface_address *own = interfaces_find_subnet(&addr, interface);
 
-	if (own != NULL)
-		(void)svip_addr_from(own->ifa_addr, &addr);
-	return addr;
+	return own != NULL ? own->addr : addr;
 }
 
 /*
@@ -197,33 +141,31 @@ choose_link_local(const struct inquiry *q, const char *interface)
 static void
 add_probe(struct inquiry *q, const char *interface, const struct svip_addr *target)
 {
-	const struct sockaddr_ll *link = get_link(find_interface(q, interface));
-	const struct svip_addr from = target->family == 6 ? choose_link_local(q, interface)
-	                                                  : (struct svip_addr){ .family = 4 };
+	const struct interface *link = interfaces_find(interface);
+	const struct svip_addr from =
+	    target->family == 6 ? choose_link_local(interface) : (struct svip_addr){ .family = 4 };
 	struct address_probe *p;
 
-	if (find_question(&q->probes, link->sll_ifindex, target) != NULL)
+	if (find_question(&q->probes, link->index, target) != NULL)
 		return;
-	p = add_question(&q->probes, link->sll_ifindex, target);
-	p->len = arp_nd_ask(link->sll_addr, &from, target, NULL, p->frame);
+	p = add_question(&q->probes, link->index, target);
+	p->len = arp_nd_ask(link->mac, &from, target, NULL, p->frame);
 	if (!address_probe_open() && target->family == 6 &&
-	    find_subnet(q, target, interface) == NULL)
+	    interfaces_find_subnet(target, interface) == NULL)
 		p->error = ENETUNREACH;
 }
 
 /* Asks as a client would, because a proxy for another machine may ignore probes. */
 static void
-add_request(struct inquiry *q, const struct address_use *u, const struct sockaddr_ll *link)
+add_request(struct inquiry *q, const struct address_use *u, const struct interface *link)
 {
-	const struct ifaddrs *subnet = find_subnet(q, &u->addr, u->interface);
+	const struct interface_address *subnet = interfaces_find_subnet(&u->addr, u->interface);
 	struct address_probe *p;
-	struct svip_addr from;
 
-	if (subnet == NULL || !svip_addr_from(subnet->ifa_addr, &from) ||
-	    svip_addr_same(&from, &u->addr))
+	if (subnet == NULL || svip_addr_same(&subnet->addr, &u->addr))
 		return;
-	p = add_question(&q->requests, link->sll_ifindex, &u->addr);
-	p->len = arp_nd_ask(link->sll_addr, &from, &u->addr, NULL, p->frame);
+	p = add_question(&q->requests, link->index, &u->addr);
+	p->len = arp_nd_ask(link->mac, &subnet->addr, &u->addr, NULL, p->frame);
 }
 
 /*
@@ -233,18 +175,18 @@ add_request(struct inquiry *q, const struct address_use *u, const struct sockadd
  * The sender is an address of this host on the link, so that the reply returns there.
  */
 static void
-add_node_echoes(struct inquiry *q, const struct address_use *u, const struct sockaddr_ll *link,
+add_node_echoes(struct inquiry *q, const struct address_use *u, const struct interface *link,
     const uint8_t *mac)
 {
 	for (const struct svip_addr *node = q->node; node < q->node + q->n_nodes; node++) {
-		struct svip_addr from = choose_link_local(q, u->interface);
+		struct svip_addr from = choose_link_local(u->interface);
 		struct address_probe *p;
 
-		if (find_own_address(q, node) != NULL ||
-		    (node->family == 4 && !find_ipv4_address(q, u->interface, &from)))
+		if (interfaces_have_address(node) ||
+		    (node->family == 4 && !find_ipv4_address(u->interface, &from)))
 			continue;
-		p = add_question(&q->requests, link->sll_ifindex, node);
-		p->len = arp_nd_echo(link->sll_addr, &from, node, mac, p->frame);
+		p = add_question(&q->requests, link->index, node);
+		p->len = arp_nd_echo(link->mac, &from, node, mac, p->frame);
 		p->is_echo = true;
 	}
 }
@@ -266,7 +208,7 @@ is_nodes_mac(const struct inquiry *q, int ifindex, const uint8_t *mac)
 		if (p->is_echo && p->ifindex == ifindex && address_probe_has_answer(p, mac))
 			return true;
 	}
-	return is_own_mac(q, mac) && is_node(q);
+	return is_own_mac(mac) && is_node(q);
 }
 
 /* Returns the first MAC address that has answered and is foreign, or NULL. */
@@ -283,8 +225,8 @@ find_foreign_mac(const struct inquiry *q, const struct address_probe *p)
 static void
 follow_up(struct inquiry *q, const struct address_use *u)
 {
-	const struct sockaddr_ll *link = get_link(find_interface(q, u->interface));
-	const struct address_probe *p = find_question(&q->probes, link->sll_ifindex, &u->addr);
+	const struct interface *link = interfaces_find(u->interface);
+	const struct address_probe *p = find_question(&q->probes, link->index, &u->addr);
 	const uint8_t *mac = find_foreign_mac(q, p);
 
 	if (p->n_answers == 0)
@@ -296,22 +238,21 @@ follow_up(struct inquiry *q, const struct address_use *u)
 static void
 judge(const struct inquiry *q, struct address_use *u)
 {
-	const struct sockaddr_ll *link = get_link(find_interface(q, u->interface));
-	const struct address_probe *p = find_question(&q->probes, link->sll_ifindex, &u->addr);
-	const struct address_probe *request =
-	    find_question(&q->requests, link->sll_ifindex, &u->addr);
+	const struct interface *link = interfaces_find(u->interface);
+	const struct address_probe *p = find_question(&q->probes, link->index, &u->addr);
+	const struct address_probe *request = find_question(&q->requests, link->index, &u->addr);
 	const uint8_t *mac = find_foreign_mac(q, p) ?: find_foreign_mac(q, request);
-	const bool is_here = find_own_address(q, &u->addr) != NULL;
+	const bool is_here = interfaces_have_address(&u->addr);
 
 	/* A host does not answer its own questions. */
 	if (mac == NULL && is_here && !is_node(q))
-		mac = link->sll_addr;
+		mac = link->mac;
 	if (mac != NULL) {
 		u->verdict = ADDRESS_FOREIGN;
 		memcpy(u->mac, mac, sizeof(u->mac));
 	} else if (is_here || p->n_answers > 0) {
 		u->verdict = ADDRESS_USABLE;
-	} else if (find_subnet(q, &u->addr, u->interface) == NULL) {
+	} else if (interfaces_find_subnet(&u->addr, u->interface) == NULL) {
 		u->obstacle =
 		    "nobody answers there, but that interface is not in the address's subnet";
 	} else if (p->error != 0) {
@@ -328,18 +269,17 @@ judge(const struct inquiry *q, struct address_use *u)
 static void
 begin(struct inquiry *q, struct address_use *u)
 {
-	const struct ifaddrs *subnet = find_subnet(q, &u->addr, "");
+	const struct interface_address *subnet = interfaces_find_subnet(&u->addr, "");
 
 	if (u->interface[0] == '\0' && subnet != NULL)
-		snprintf(u->interface, sizeof(u->interface), "%.*s",
-		    (int)strcspn(subnet->ifa_name, ":"), subnet->ifa_name);
+		snprintf(u->interface, sizeof(u->interface), "%s", subnet->interface);
 	u->verdict = ADDRESS_UNKNOWN;
-	u->obstacle = q->own != NULL ? find_obstacle(q, u) : "the interfaces cannot be listed";
+	u->obstacle = find_obstacle(u);
 	if (u->obstacle != NULL)
 		return;
 	add_probe(q, u->interface, &u->addr);
 	for (int i = 0; i < q->n_nodes; i++) {
-		if (find_own_address(q, &q->node[i]) == NULL)
+		if (!interfaces_have_address(&q->node[i]))
 			add_probe(q, u->interface, &q->node[i]);
 	}
 }
@@ -349,8 +289,6 @@ address_use_check(struct address_use *all, int n, const struct svip_addr *node, 
 {
 	struct inquiry q = { .node = node, .n_nodes = n_nodes };
 
-	if (getifaddrs(&q.own) == -1)
-		q.own = NULL;
 	for (int i = 0; i < n; i++)
 		begin(&q, &all[i]);
 	if (address_probe_open()) {
@@ -369,8 +307,6 @@ address_use_check(struct address_use *all, int n, const struct svip_addr *node, 
 	}
 	free(q.probes.probe);
 	free(q.requests.probe);
-	if (q.own != NULL)
-		freeifaddrs(q.own);
 }
 
 const char *

@@ -7,7 +7,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <ifaddrs.h>
 #include <limits.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -17,6 +16,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "interfaces.h"
 #include "util/charset.h"
 #include "util/host_address.h"
 #include "util/own_file.h"
@@ -191,22 +191,6 @@ generate_check_options(const struct given *g)
 
 /* ---- addresses ---- */
 
-bool
-generate_is_local(const struct svip_addr *addr)
-{
-	struct ifaddrs *list;
-	struct svip_addr own;
-	bool found = false;
-
-	if (getifaddrs(&list) == -1)
-		return false;
-	for (const struct ifaddrs *a = list; a != NULL && !found; a = a->ifa_next)
-		found = a->ifa_addr != NULL && svip_addr_from(a->ifa_addr, &own) &&
-		        svip_addr_same(&own, addr);
-	freeifaddrs(list);
-	return found;
-}
-
 /* Exits with advice on how Sentinel comes to know every Redis by the `wanted` address. */
 static void
 refuse_node(const struct svip_addr *node, const char *why, const char *wanted)
@@ -231,7 +215,7 @@ generate_check_nodes(const struct svip_addr *node, int n)
 			        "is IPv%d while %s is IPv%d, and svipd needs one family for all hosts",
 			        a->family, text_addr(&node[0]), node[0].family),
 			    text_of("its host's IPv%d address", node[0].family));
-		if (!generate_is_local(a))
+		if (!interfaces_have_address(a))
 			continue;
 		if (own != NULL)
 			refuse_node(a,

@@ -2,7 +2,6 @@
 /* Queries a Sentinel for the replicas and the other Sentinels. Must change nothing. */
 #include "generate_in.h"
 
-#include <ifaddrs.h>
 #include <net/if.h>
 #include <netdb.h>
 #include <stdio.h>
@@ -10,6 +9,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "interfaces.h"
 #include "util/text.h"
 #include "wire/replication_reply.h"
 
@@ -248,7 +248,7 @@ note_local_redis(struct generate_found *f, const char *name, const redisReply *r
 	struct svip_addr a;
 
 	if (!is_down(redis) && look_up(f, conn_field(redis, "ip"), &a) == 0 &&
-	    generate_is_local(&a))
+	    interfaces_have_address(&a))
 		generate_includes_add(&f->includes, &f->sentinel, name, redis);
 }
 
@@ -366,7 +366,7 @@ any_runs_on(const struct generate_found *f, const struct svip_host *server, int 
 
 		if (look_up(f, server[i].name, &a) == 0 &&
 		    (svip_addr_same(&a, addr) ||
-		        (svip_addr_loopback(&a) && generate_is_local(addr))))
+		        (svip_addr_loopback(&a) && interfaces_have_address(addr))))
 			return true;
 	}
 	return false;
@@ -428,25 +428,20 @@ check_hosts(const struct generate_found *f, size_t i)
 static void
 find_own(struct generate_found *f)
 {
-	struct ifaddrs *list;
+	const struct interfaces *all = interfaces_get();
 
 	f->own = -1;
-	if (getifaddrs(&list) == -1)
-		return;
-	for (const struct ifaddrs *a = list; a != NULL && f->own == -1; a = a->ifa_next) {
-		struct svip_addr own;
+	for (int i = 0; i < all->n_addresses; i++) {
+		const struct interface_address *own = &all->address[i];
 
-		if (a->ifa_addr != NULL && svip_addr_from(a->ifa_addr, &own))
-			f->own = svip_addr_find(&own, f->node, f->n_nodes);
-		if (f->own != -1 && a->ifa_netmask != NULL)
-			svip_addr_from(a->ifa_netmask, &f->mask);
-		/* Cut an address label such as "eth0:1" down to the interface's name. */
-		snprintf(
-		    f->interface, IFNAMSIZ, "%.*s", (int)strcspn(a->ifa_name, ":"), a->ifa_name);
-	}
-	freeifaddrs(list);
-	if (f->own != -1)
+		f->own = svip_addr_find(&own->addr, f->node, f->n_nodes);
+		if (f->own == -1)
+			continue;
+		f->mask = own->mask;
+		snprintf(f->interface, IFNAMSIZ, "%s", own->interface);
 		generate_check_interface(f->interface);
+		return;
+	}
 }
 
 /* Replaces the given address of the queried Sentinel by the one that the others know. */

@@ -148,9 +148,6 @@ bool generate_is_exclusive(const char *file, const struct stat *);
  */
 void generate_warn_if_exposed(const char *file);
 
-/* Returns true if this host has the address. */
-bool generate_is_local(const struct svip_addr *);
-
 /* ---- generate_tls.c ---- */
 
 enum { GENERATE_SERVERS_MAX = SVIP_SENTINELS_MAX + SVIP_NODES_MAX };

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "interfaces.h"
 #include "util/markup.h"
 #include "util/text.h"
 
@@ -66,7 +67,7 @@ print_notes(const struct generate_found *f, const struct given *g, const struct 
 	for (const struct generate_vip *v = vips->vip; v < vips->vip + vips->n; v++) {
 		const char *interface = generate_choose_interface(f, vips->vip, vips->n, v->master);
 
-		if (generate_is_local(&v->addr))
+		if (interfaces_have_address(&v->addr))
 			print_note(text_of(
 			    "This host has %s already. svipd will remove it whenever the master is elsewhere.",
 			    v->text));
@@ -108,7 +109,7 @@ print_copy_step(const struct generate_found *f, const struct setup_files *files)
 	    "# if root can't log in there, see \"With sudo\" in README.md\n");
 	printf("svipd -t%s && (for host in", format_file_option(files));
 	for (int i = 0; i < f->n_nodes; i++) {
-		if (!generate_is_local(&f->node[i]))
+		if (!interfaces_have_address(&f->node[i]))
 			printf(" %s", text_addr(&f->node[i]));
 	}
 	directory = text_shell(files->directory);

@@ -6,10 +6,10 @@
 #include "setup_in.h"
 
 #include <err.h>
-#include <ifaddrs.h>
 #include <string.h>
 
 #include "address_use.h"
+#include "interfaces.h"
 #include "util/host_address.h"
 #include "util/text.h"
 
@@ -166,11 +166,11 @@ count_prefix_bits(const struct svip_addr *mask)
 
 /* If several interfaces are in the subnet, the one with the node's address wins. */
 static void
-note_interface(struct generate_vip *v, const struct generate_found *f, const char *label)
+note_interface(struct generate_vip *v, const struct generate_found *f, const char *interface)
 {
 	if (f->own == -1 || strcmp(v->interface, f->interface) == 0)
 		return;
-	snprintf(v->interface, sizeof(v->interface), "%.*s", (int)strcspn(label, ":"), label);
+	snprintf(v->interface, sizeof(v->interface), "%s", interface);
 	generate_check_interface(v->interface);
 }
 
@@ -179,26 +179,26 @@ note_interface(struct generate_vip *v, const struct generate_found *f, const cha
  * own. A second one there, or one without a subnet (/32), may be the VIP of another program.
  */
 static void
-check_subnets(struct generate_vip *v, const struct generate_found *f, const struct ifaddrs *list)
+check_subnets(struct generate_vip *v, const struct generate_found *f)
 {
+	const struct interfaces *all = interfaces_get();
 	const char *interface = NULL;
 	bool has_another = false;
 
-	for (const struct ifaddrs *a = list; a != NULL; a = a->ifa_next) {
-		struct svip_addr own, mask, in_subnet = v->addr;
+	for (int i = 0; i < all->n_addresses; i++) {
+		const struct interface_address *own = &all->address[i];
+		struct svip_addr in_subnet = v->addr;
 
-		if (a->ifa_addr == NULL || a->ifa_netmask == NULL ||
-		    !svip_addr_from(a->ifa_addr, &own) || !svip_addr_from(a->ifa_netmask, &mask) ||
-		    !svip_addr_beside(&v->addr, &own, &mask))
+		if (!svip_addr_beside(&v->addr, &own->addr, &own->mask))
 			continue;
-		in_subnet.prefix = count_prefix_bits(&mask);
+		in_subnet.prefix = count_prefix_bits(&own->mask);
 		if (in_subnet.prefix > 0 && host_address_check_vip(&in_subnet) != NULL)
 			refuse_address(v, host_address_check_vip(&in_subnet));
-		if (!svip_addr_same(&v->addr, &own)) {
+		if (!svip_addr_same(&v->addr, &own->addr)) {
 			has_another = true;
-			note_interface(v, f, a->ifa_name);
-		} else if (in_subnet.prefix < 8 * svip_addr_len(&own)) {
-			interface = a->ifa_name;
+			note_interface(v, f, own->interface);
+		} else if (in_subnet.prefix < 8 * svip_addr_len(&own->addr)) {
+			interface = own->interface;
 		}
 	}
 	if (interface != NULL && !has_another)
@@ -230,10 +230,6 @@ refuse_used_addresses(const struct setup_vips *all, const struct generate_found 
 void
 setup_vips_check(struct setup_vips *all, const struct generate_found *f)
 {
-	struct ifaddrs *list;
-
-	if (getifaddrs(&list) == -1)
-		list = NULL;
 	for (struct generate_vip *v = all->vip; v < all->vip + all->n; v++) {
 		refuse_address_of_master(v, f, &f->masters);
 		refuse_address_of_master(v, f, &all->left_out);
@@ -241,10 +237,8 @@ setup_vips_check(struct setup_vips *all, const struct generate_found *f)
 			refuse_known_address(v, "Sentinel knows a Redis there");
 		if (generate_has_sentinel_at(f, &v->addr))
 			refuse_known_address(v, "a Sentinel has it");
-		check_subnets(v, f, list);
+		check_subnets(v, f);
 	}
-	if (list != NULL)
-		freeifaddrs(list);
 	if (!all->allows_used)
 		refuse_used_addresses(all, f);
 }

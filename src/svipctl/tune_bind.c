@@ -6,11 +6,11 @@
 #include "tune_in.h"
 
 #include <errno.h>
-#include <ifaddrs.h>
 #include <net/if.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "interfaces.h"
 #include "net/listen_probe.h"
 #include "redis_file.h"
 #include "util/text.h"
@@ -38,25 +38,17 @@ read_address(const char **at, char word[PATH_MAX], bool *is_optional)
 static bool
 has_address(const char *interface, const struct svip_addr *addr, const struct svip_addr *neighbour)
 {
-	struct ifaddrs *all;
-	struct svip_addr own, mask;
-	bool found = false;
+	const struct interfaces *all = interfaces_get();
 
-	if (getifaddrs(&all) == -1)
-		return false;
-	for (const struct ifaddrs *a = all; a != NULL && !found; a = a->ifa_next) {
-		/* An IPv4 address may have a label, as in "eth0:1". */
-		size_t len = strcspn(a->ifa_name, ":");
+	for (int i = 0; i < all->n_addresses; i++) {
+		const struct interface_address *own = &all->address[i];
 
-		found = a->ifa_addr != NULL && svip_addr_from(a->ifa_addr, &own) &&
-		        svip_addr_same(&own, addr) && a->ifa_netmask != NULL &&
-		        svip_addr_from(a->ifa_netmask, &mask) &&
-		        svip_addr_beside(neighbour, &own, &mask) &&
-		        (interface == NULL || (strlen(interface) == len &&
-		                                  strncmp(a->ifa_name, interface, len) == 0));
+		if (svip_addr_same(&own->addr, addr) &&
+		    svip_addr_beside(neighbour, &own->addr, &own->mask) &&
+		    (interface == NULL || strcmp(own->interface, interface) == 0))
+			return true;
 	}
-	freeifaddrs(all);
-	return found;
+	return false;
 }
 
 /* What a `bind` means for one VIP, from the least to the most. */

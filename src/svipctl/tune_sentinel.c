@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "generate_in.h"
+#include "interfaces.h"
 #include "util/text.h"
 
 /* The connections are opened when they are first needed. */
@@ -31,7 +31,7 @@ is_on_this_host(const struct svip_host *host)
 		return false;
 	for (const struct addrinfo *a = all; a != NULL && !found; a = a->ai_next)
 		found = svip_addr_from(a->ai_addr, &addr) &&
-		        (svip_addr_loopback(&addr) || generate_is_local(&addr));
+		        (svip_addr_loopback(&addr) || interfaces_have_address(&addr));
 	freeaddrinfo(all);
 	return found;
 }
