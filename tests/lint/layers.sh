@@ -37,7 +37,8 @@ C='(assert|ctype|errno|inttypes|limits|stdarg|stdbool|stddef|stdint|stdio|stdlib
 OWN='[a-z_]+\.h'
 
 # The libraries, from the lowest layer up. The directories in `features` share two of them: rules has their pure files, and node the others.
-layers='util wire core os net redis fence vip conf mover rules status ipc diagnosis control node reconfig svipd svipctl'
+daemon='util wire core os net redis fence vip conf mover rules status ipc diagnosis control node reconfig svipd'
+layers="$daemon probe svipctl setup tune"
 # Those directories, from the lowest up. cluster/master.h and status/slot.h hold the state of every feature, so they must know every
 # feature's types. That is why this order is checked for calls, and not for includes.
 features='runtime cluster priority history failover protect readiness node'
@@ -126,8 +127,9 @@ verdict "the main process uses only the entry point of the control process" \
     "$(includes $features reconfig svipd | grep -E ':(control|diagnosis)/' | grep -v ':control/process\.h$')"
 verdict "conf does not use Redis connections, fencing or addresses" "$(includes conf | grep -E ':(ev\.h|(redis|fence|vip)/)')"
 verdict "svipctl uses only util, wire, and what setup and tune need without a daemon" \
-    "$(includes svipctl | grep -E ":(ev\.h|($(echo "${layers#util wire } $features" | tr ' ' '|'))/)" |
+    "$(includes probe svipctl setup tune | grep -E ":(ev\.h|($(echo "${daemon#util wire } $features" | tr ' ' '|'))/)" |
     grep -vE ':(net/tls|net/listen_probe|os/same_file|conf/conf|cluster/recommendation)\.h$')"
+verdict "tune does not use setup" "$(includes tune | grep ':setup/'; uses tune | grep '^tune setup ')"
 verdict "only core includes its own headers" "$(includes . | grep -E ':core/')"
 verdict "private headers (*_in.h) stay in their directory" "$(includes . | grep -E '/[a-z_]+_in\.h$')"
 verdict "the shared types include the C library and netinet/in.h only" \
@@ -138,10 +140,10 @@ verdict "OpenSSL is tls's" "$(only 'openssl/.*' 'net/tls\.c')"
 verdict "libseccomp is sandbox's" "$(only 'seccomp\.h' 'os/sandbox\.c')"
 verdict "libcap-ng is priv's" "$(only 'cap-ng\.h|sys/capability\.h' 'os/priv\.c')"
 verdict "hiredis is used as a codec, in wire and in the Redis connection, and by svipctl" \
-    "$(only '(hiredis/)?(hiredis|read|async|sds)\.h' '(wire/[a-z_]+|redis/(rconn|sentinel|redis_server)|svipctl/(conn|generate_in))\.[ch]' ;
+    "$(only '(hiredis/)?(hiredis|read|async|sds)\.h' '(wire/[a-z_]+|redis/(rconn|sentinel|redis_server)|svipctl/conn|setup/generate_in)\.[ch]' ;
     only '(hiredis/)?(async|adapters/.*)\.h' '-')"
 verdict "libsodium is used for MACs, digests, keys and random numbers" \
-    "$(only 'sodium\.h' 'os/crypto\.c|redis/rkeep\.c|conf/[a-z_]+\.c|control/keys\.c|svipd/main\.c|wire/[a-z_]+\.c|svipctl/[a-z_]+\.c')"
+    "$(only 'sodium\.h' 'os/crypto\.c|redis/rkeep\.c|conf/[a-z_]+\.c|control/keys\.c|svipd/main\.c|wire/[a-z_]+\.c|(svipctl|setup|tune)/[a-z_]+\.c')"
 verdict "only clock.c reads a clock" \
     "$(cd "$src" && grep -rnE '\b(clock_gettime|gettimeofday|time|ev_now|ev_time)[[:space:]]*\(' . |
     grep -E '(clock_gettime|gettimeofday|[^a-z_.>]time|ev_time)[[:space:]]*\(' |

@@ -4,8 +4,8 @@
  * kernel keeps only one answer for an address, and trusts it for up to 45 s (RFC 4861 section
  * 6.3.2). So address_probe.h is more exact.
  */
-#ifndef SVIPCTL_ADDRESS_RESOLVE_H
-#define SVIPCTL_ADDRESS_RESOLVE_H
+#ifndef PROBE_ADDRESS_RESOLVE_H
+#define PROBE_ADDRESS_RESOLVE_H
 
 #include "address_probe.h"
 

@@ -10,9 +10,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "interfaces.h"
 #include "net/listen_probe.h"
-#include "redis_file.h"
+#include "probe/interfaces.h"
+#include "svipctl/redis_file.h"
 #include "util/text.h"
 
 #define BY_HAND "follow \"Add only the VIP to bind\" in COMPATIBILITY.md"

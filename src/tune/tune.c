@@ -11,10 +11,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client.h"
 #include "conf/conf.h"
-#include "field.h"
-#include "units.h"
+#include "svipctl/client.h"
+#include "svipctl/field.h"
+#include "svipctl/units.h"
 #include "util/text.h"
 
 enum { UNFINISHED = 3 }; /* the exit status if a change is left, or was only planned */

@@ -13,9 +13,9 @@
 #include <sys/fsuid.h>
 #include <unistd.h>
 
-#include "field.h"
 #include "os/same_file.h"
-#include "units.h"
+#include "svipctl/field.h"
+#include "svipctl/units.h"
 #include "util/text.h"
 
 /* ---- connections and replies ---- */

@@ -3,8 +3,8 @@
  * Asks Ethernet links who has an address, with ARP, neighbour discovery and ICMP echo. Needs
  * CAP_NET_RAW; address_resolve.h does without. Decides nothing.
  */
-#ifndef SVIPCTL_ADDRESS_PROBE_H
-#define SVIPCTL_ADDRESS_PROBE_H
+#ifndef PROBE_ADDRESS_PROBE_H
+#define PROBE_ADDRESS_PROBE_H
 
 #include "wire/arp_nd.h"
 

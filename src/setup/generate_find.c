@@ -9,7 +9,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "interfaces.h"
+#include "probe/interfaces.h"
 #include "util/text.h"
 #include "wire/replication_reply.h"
 

@@ -7,7 +7,7 @@
 
 #include <stdio.h>
 
-#include "field.h"
+#include "svipctl/field.h"
 #include "util/text.h"
 #include "wire/advice_json.h"
 

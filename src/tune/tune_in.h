@@ -23,17 +23,17 @@
  *
  * A function that returns `const char *` returns NULL for success, or why it has failed.
  */
-#ifndef SVIPCTL_TUNE_IN_H
-#define SVIPCTL_TUNE_IN_H
+#ifndef TUNE_IN_H
+#define TUNE_IN_H
 
 #include <jansson.h>
 #include <string.h>
 #include <sys/types.h>
 
 #include "cluster/recommendation.h"
-#include "commands.h"
-#include "conn.h"
-#include "redis_conf.h"
+#include "svipctl/commands.h"
+#include "svipctl/conn.h"
+#include "svipctl/redis_conf.h"
 
 #define TUNE_AGAIN "then run this command again"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* This host's interfaces and their addresses, as they were when a command first asked. */
-#ifndef SVIPCTL_INTERFACES_H
-#define SVIPCTL_INTERFACES_H
+#ifndef PROBE_INTERFACES_H
+#define PROBE_INTERFACES_H
 
 #include <net/if.h>
 

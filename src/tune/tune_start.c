@@ -11,8 +11,8 @@
 #include <sys/stat.h>
 
 #include "os/same_file.h"
-#include "redis_file.h"
-#include "units.h"
+#include "svipctl/redis_file.h"
+#include "svipctl/units.h"
 #include "util/text.h"
 
 #define CORRECT_THAT "correct that; " TUNE_AGAIN

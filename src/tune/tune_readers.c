@@ -14,8 +14,8 @@
 #include <stdlib.h>
 
 #include "os/same_file.h"
-#include "redis_file.h"
-#include "units.h"
+#include "svipctl/redis_file.h"
+#include "svipctl/units.h"
 #include "util/text.h"
 
 struct search {

@@ -8,8 +8,8 @@
 #include <err.h>
 #include <string.h>
 
-#include "address_use.h"
-#include "interfaces.h"
+#include "probe/address_use.h"
+#include "probe/interfaces.h"
 #include "util/host_address.h"
 #include "util/text.h"
 

@@ -12,9 +12,9 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "field.h"
-#include "redis_file.h"
-#include "units.h"
+#include "svipctl/field.h"
+#include "svipctl/redis_file.h"
+#include "svipctl/units.h"
 #include "util/text.h"
 
 /* ---- the unit ---- */

@@ -16,8 +16,8 @@
  *   generate_password reads a password from a file or a terminal
  *   generate_conn     connections, plain or with TLS, and why they fail
  */
-#ifndef SVIPCTL_GENERATE_IN_H
-#define SVIPCTL_GENERATE_IN_H
+#ifndef SETUP_GENERATE_IN_H
+#define SETUP_GENERATE_IN_H
 
 #include <hiredis/hiredis.h>
 #include <net/if.h>
@@ -27,9 +27,9 @@
 
 #include <svip/settings.h>
 
-#include "commands.h"
-#include "conn.h"
-#include "redis_conf.h"
+#include "svipctl/commands.h"
+#include "svipctl/conn.h"
+#include "svipctl/redis_conf.h"
 
 /* Part of all advice to reset. OPERATE.md has the same time under "Reset the Sentinels". */
 #define GENERATE_RESET_WAIT "wait 30 s after each"

@@ -3,8 +3,8 @@
  * Finds out whether another machine uses an address that is about to become a VIP, because svipd
  * would take that machine's clients. All commands that introduce a VIP use this check.
  */
-#ifndef SVIPCTL_ADDRESS_USE_H
-#define SVIPCTL_ADDRESS_USE_H
+#ifndef PROBE_ADDRESS_USE_H
+#define PROBE_ADDRESS_USE_H
 
 #include <net/if.h>
 

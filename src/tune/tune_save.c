@@ -11,8 +11,8 @@
 #include <stdio.h>
 #include <sys/statvfs.h>
 
-#include "redis_file.h"
-#include "units.h"
+#include "svipctl/redis_file.h"
+#include "svipctl/units.h"
 #include "util/text.h"
 
 #define HEADING "# Added by svipctl tune. The last line for a setting counts."

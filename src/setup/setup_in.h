@@ -11,8 +11,8 @@
  *   setup_repair  prints the commands that repair the files, or move them away
  *   setup_files   collects the files in memory, and then writes all or none
  */
-#ifndef SVIPCTL_SETUP_IN_H
-#define SVIPCTL_SETUP_IN_H
+#ifndef SETUP_IN_H
+#define SETUP_IN_H
 
 #include "generate_in.h"
 
