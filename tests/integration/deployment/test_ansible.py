@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The playbooks of etc/ansible, run as doc/DEPLOY.md says, on Debian hosts whose Redis and Sentinel have passwords."""
 
+import json
 import hashlib
 import re
 import secrets
@@ -100,6 +101,20 @@ def test_an_upgrade_does_not_need_sentinels_that_could_win_an_election(make_clus
     assert not pids(c) & before and all(host.sh("dpkg-query -W svipd").endswith("+1\n") for host in hosts.values())
     assert len(c.observer.holds(VIP)) == 1 and c.epoch() == 0
     assert_nothing_lost(c, writer, "h1")
+
+
+def test_an_allowed_used_address_is_loaded_without_a_restart(make_cluster):
+    c, hosts = debians(make_cluster)
+    ansible = c.add(Ansible(c, hosts, built("deb/svipd_*.deb")))
+    ansible.play("install.yml")
+    used, show_pid = "10.77.0.61", "systemctl show -p MainPID svipd"
+    c.add_vip("client", used)
+    before = [host.sh(show_pid) for host in hosts.values()]
+    variables = {"svipd_vips": {"mymaster": {"interface": "eth0", "address": [VIP, used]}},
+                 "svipd_allow_used_address": True, "svipd_ready_timeout": 5}
+    ansible.play("install.yml", "-e", json.dumps(variables), fails=True)  # The conflict keeps the hosts from being ready.
+    eventually(lambda: len(c.instance("h1")["addresses"]) == 2, "the address is active", patience=60)
+    assert [host.sh(show_pid) for host in hosts.values()] == before
 
 
 def test_a_used_address_a_failed_run_and_a_removal_without_auto_failover(make_cluster, record):

@@ -25,7 +25,7 @@ def run_with_stubs(directory, script, state, svipctl="exit 1"):
 
 
 def read_script(file):
-    text = (ROLE / file).read_text().split("ansible.builtin.shell: |\n")[1]
+    text = (ROLE / file).read_text().split("ansible.builtin.shell: |\n")[1].split("  environment:")[0]
     return textwrap.dedent("".join(line for line in text.splitlines(True) if line.startswith("    ")))
 
 

@@ -4,6 +4,8 @@
   ansible.builtin.shell: |
     runuser -u svipd -- svipd -t || exit 1
     case $(systemctl is-active svipd) in inactive | failed | deactivating) exit 0 ;; esac
-    {{ svipd_reload_command }} || systemctl restart svipd
+    svipctl reload $RELOAD_OPTIONS || systemctl restart svipd
+  environment:
+    RELOAD_OPTIONS: "{{ svipd_reload_options }}"
   changed_when: true
   throttle: 1

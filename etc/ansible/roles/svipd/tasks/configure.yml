@@ -59,7 +59,7 @@
 
 # A run that fails forgets its handlers, so it may have left files that svipd has not loaded.
 - name: Load the files that an earlier run has written
-  ansible.builtin.command: "{{ svipd_reload_command }}"
+  ansible.builtin.command: svipctl reload {{ svipd_reload_options }}
   register: svipd_reload
   failed_when: false
   changed_when: svipd_reload.rc != 0

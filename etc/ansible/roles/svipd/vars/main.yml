@@ -37,4 +37,4 @@ svipd_new_addresses: >-
 svipd_checked_addresses: "{{ svipd_address_checks.results | default([]) | selectattr('rc', 'defined') | list }}"
 
 # A reload checks the new addresses, too.
-svipd_reload_command: svipctl reload{{ ' --allow-used-address' if svipd_allow_used_address | bool else '' }}
+svipd_reload_options: "{{ '--allow-used-address' if svipd_allow_used_address | bool else '' }}"
