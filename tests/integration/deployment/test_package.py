@@ -16,7 +16,7 @@ from servers import REDIS_PASSWORD, Bare, Protected, debians, needs_systemd, rec
 pytestmark = [pytest.mark.soak, needs_systemd]
 
 
-def reboot_in_turn(c, hosts):
+def reboot_in_turn(c, hosts, noted=()):
     """The step of the checklist that shows that all three programs start again."""
     for host in hosts.values():
         boots = host.boots
@@ -24,7 +24,7 @@ def reboot_in_turn(c, hosts):
         eventually(lambda: host.boots > boots and c.status(host.name), f"{host.name} is back", every=0.5, patience=180)
         host.sh("svipctl wait-ready 300", timeout=320)
         assert host.sh("systemctl is-active $R-server $R-sentinel svipd").split() == ["active"] * 3
-        assert notes(host) == []
+        assert [row["name"] for row in notes(host)] == list(noted)
 
 
 def has_stranded_replica(c, former_master):
@@ -160,7 +160,7 @@ UPSTREAM_SENTINEL = "[Service]\nExecStart=\nExecStart=/usr/bin/{product}-sentine
 
 
 @pytest.mark.parametrize("product", ["redis", "valkey"])
-def test_bare_hosts_that_have_followed_the_manual_get_no_note_and_start_again(make_cluster, product):
+def test_bare_hosts_that_have_followed_the_manual_get_only_the_note_on_persistence_and_start_again(make_cluster, product):
     c = make_cluster(kind=Protected, start=False)
     hosts = {name: c.add(Bare(c, name, product)) for name in c.nodes}
     h1, h2, h3 = hosts.values()
@@ -201,7 +201,7 @@ def test_bare_hosts_that_have_followed_the_manual_get_no_note_and_start_again(ma
     before = h1.sh(state)
     assert "\nRedis is down, or has data or a password" in set_up(h1, status=1, Redis="another")
     assert h1.sh(state) == before
-    reboot_in_turn(c, hosts)
+    reboot_in_turn(c, hosts, noted=["appendonly"])
     assert [host.core_limit() for host in hosts.values()] == ["1"] * 3
 
 

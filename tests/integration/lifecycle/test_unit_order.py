@@ -210,6 +210,7 @@ def test_check_follows_the_order_through_other_units(make_cluster):
     c, h1 = begin(make_cluster)
     rename_redis(h1, r"my\x2dcache")
     cure(h1, [row for row in notes(h1) if row["name"] in ("start-timeout", "unit-disabled")])
+    h1.sh(rf"rm '{UNITS}/my\x2dcache.service.d/zz-stop-order.conf'")  # `svipctl tune` has ordered it
     for line, words in (("Before=redis-sentinel.service", None), ("Before=svipd.service", None),
                         ("After=svipd.service", "starts after svipd"), ("After=test.target", "starts after svipd"),
                         ("", "may stop before")):
