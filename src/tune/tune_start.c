@@ -62,7 +62,7 @@ static const struct dependency locations[] = {
 	{ "dir", .built_in = NULL },
 	{ "appenddirname", .built_in = "appendonlydir" },
 	{ "appendfilename", .built_in = "appendonly.aof" },
-	{ NULL },
+	{ .name = NULL },
 };
 
 static const struct dependency rules[] = {
@@ -73,7 +73,7 @@ static const struct dependency rules[] = {
 	{ "aof-use-rdb-preamble", "yes", "no",
 	    "the file could be many times as large as the data" },
 	{ "aof-load-truncated", "yes", "no", "Redis could refuse to start after a power cut" },
-	{ NULL },
+	{ .name = NULL },
 };
 
 /* Spells a value as CONFIG GET does. The units are those of memtoull() in Redis' util.c. */
