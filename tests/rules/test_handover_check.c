@@ -100,6 +100,17 @@ load_snapshot(void)
 	known.master.end.written = make_position(950);
 }
 
+static void
+stop_beside_loading_replica(void)
+{
+	start_live();
+	handover.opt.kind = HANDOVER_STOPPING;
+	handover.info.needs_replicas = true;
+	handover.info.min_replicas = 1;
+	surveyed.replica[1].online = false;
+	answers[1].data.loading = true;
+}
+
 TABLE(run_target_checks, start_dead, run_checks(&handover, &known, leader))
 {
 	ROW(4, "too few replicas survive",
@@ -108,6 +119,8 @@ TABLE(run_target_checks, start_dead, run_checks(&handover, &known, leader))
 	ROW(4, "too few would follow",
 	    (start_live(), handover.info.needs_replicas = true, handover.info.min_replicas = 3),
 	    result == CHECK_FAILED && has_said("min-replicas-to-write"));
+	ROW(4, "a stop needs a replica that still loads", stop_beside_loading_replica(),
+	    result == CHECK_FAILED && has_said("not in sync yet"));
 	ROW(5, "the master is loading more writes",
 	    (known.master.loading = known.master.aof = true,
 	        known.master.end.written = make_position(950)),

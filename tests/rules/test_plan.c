@@ -77,6 +77,17 @@ change_port(struct replica *r)
 	r->differs = DIFFERENCE_NO_HOLDER;
 }
 
+/* Both have loaded an append-only file, which has no offset. Sentinel would choose the first. */
+static void
+restart_with_other_keys(void)
+{
+	facts.any_offset = true;
+	first->data.at = second->data.at = (struct position){ 0 };
+	first->rated_offset = second->rated_offset = 0;
+	second->data.keys++;
+	set_priority(second, 200);
+}
+
 TABLE(plan_blames_difference, start_with_rival,
     (plan_make(&facts, &plan), plan_require_most_writes(&facts, true, &plan),
         plan_blames_difference(&facts, &plan)))
@@ -92,6 +103,8 @@ TABLE(plan_blames_difference, start_with_rival,
 	ROW(1, "a replica with more writes is passed over",
 	    (change_port(second), set_priority(second, 200), set_offset(second, 950)),
 	    !result && plan.verdict == PLAN_PASSES_OVER);
+	ROW(1, "nothing ranks the copies", (change_port(second), restart_with_other_keys()),
+	    !result && plan.verdict == PLAN_UNRANKED);
 	ROW(2, "the rival would evict keys", second->differs = DIFFERENCE_UNSAFE, result);
 	ROW(3, "the rival is a second entry",
 	    (second->twice = true, second->node = -1, second->unfit = "no node"), result);
