@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Frames of ARP, neighbour discovery and TCP. A claim that was read, told by the frames of this
- * program, is the same claim; probes claim nothing. Who connects is answered with what he sent,
- * from the own address, by a whole ICMP message.
+ * Frames of ARP, neighbour discovery, ICMP echo and TCP. A claim that was read, told by the frames
+ * of this program, is the same claim; probes claim nothing. Who connects is answered with what he
+ * sent, from the own address, by a whole ICMP message.
  */
 #include <string.h>
 
@@ -37,6 +37,25 @@ check_claim(const struct arp_nd_claim *c)
 		MUST(reads_as(frame, arp_nd_arp_reply(c->mac, &c->addr, frame), c));
 	}
 	MUST(!arp_nd_claim_read(frame, arp_nd_probe(c->mac, &c->addr, frame), &none));
+}
+
+/* A reply names its sender, and the MAC in its data. A part of it, or a request, is no reply. */
+static void
+check_echo_reply(const uint8_t *in, size_t len, const struct arp_nd_claim *c)
+{
+	const bool six = c->addr.family == 6;
+	const size_t sender = 14 + (six ? 8 : 12), icmp = 14 + (six ? 40 : 20), data = icmp + 8;
+	uint8_t frame[ARP_ND_LEN_MAX];
+	struct arp_nd_claim none;
+
+	MUST(len >= data + ARP_ND_MAC_LEN && in[icmp] == (six ? 129 : 0));
+	MUST(memcmp(c->addr.bytes, in + sender, six ? 16 : 4) == 0);
+	MUST(memcmp(c->mac, in + data, ARP_ND_MAC_LEN) == 0);
+	for (size_t some = 0; some < data + ARP_ND_MAC_LEN; some++)
+		MUST(!arp_nd_echo_read(in, some, &none));
+	MUST(!arp_nd_claim_read(in, len, &none));
+	MUST(!arp_nd_echo_read(
+	    frame, arp_nd_echo(c->mac, &c->addr, &c->addr, c->mac, frame), &none));
 }
 
 /* RFC 1071; 0: the checksum within is right. */
@@ -144,5 +163,7 @@ LLVMFuzzerTestOneInput(const uint8_t *in, size_t len)
 	check_whole_syn(in, len);
 	if (arp_nd_claim_read(in, len, &claim))
 		check_claim(&claim);
+	if (arp_nd_echo_read(in, len, &claim))
+		check_echo_reply(in, len, &claim);
 	return 0;
 }
