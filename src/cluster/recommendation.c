@@ -23,45 +23,47 @@ enum {
 /* ---- Redis and Sentinel ---- */
 
 struct recommendation
-recommendation_get(const struct settings *set, enum setup_key key)
+recommendation_get(const struct settings *set, enum recommended_key key)
 {
 	svip_ms before_sentinel = set->auto_failover_after_ms + TRIGGER_MARGIN_MS + PROBE_MS;
 	svip_ms tolerated_ms = set->auto_failover ? before_sentinel : TOLERATED_DOWN_AFTER_MS;
 	int majority = set->n_sentinels / 2 + 1;
-	const struct recommendation table[SETUP_KEYS] = {
-		[SETUP_APPENDONLY] = { 1, 1, .boolean = true,
+	const struct recommendation table[RECOMMENDED_KEYS] = {
+		[RECOMMENDED_APPENDONLY] = { 1, 1, .boolean = true,
 		    .effect = "a power cut of all hosts loses the writes since the last snapshot",
 		    .price =
 		        "every write also goes to the disk, where the file needs space for up to four times the data. "
 		        "Every restart of a Redis causes a full copy of the data, so quick restarts in turn can make the master refuse writes. "
 		        "A stop must wait for the first file, which a replica writes anew after each full copy: Redis ignores an earlier one, and a reboot then hangs. "
 		        "A start ignores dump.rdb, so you can no longer restore by copying that" },
-		[SETUP_MIN_REPLICAS] = { set->n_nodes >= 3, INT_MAX, .alias = "min-slaves-to-write",
+		[RECOMMENDED_MIN_REPLICAS] = { set->n_nodes >= 3, INT_MAX,
+		    .alias = "min-slaves-to-write",
 		    .effect = "a master that is cut off from its replicas keeps accepting writes",
 		    .price = "writes fail with NOREPLICAS while no replica is connected" },
-		[SETUP_DISKLESS] = { 1, 1, .built_in = 1, .boolean = true,
+		[RECOMMENDED_DISKLESS] = { 1, 1, .built_in = 1, .boolean = true,
 		    .effect =
 		        "the replicas may copy a master that restarts empty or with old data before svipd can prevent it, even while max-data-loss blocks them" },
-		[SETUP_DISKLESS_DELAY] = { DISKLESS_DELAY_S, INT_MAX, .built_in = DISKLESS_DELAY_S,
+		[RECOMMENDED_DISKLESS_DELAY] = { DISKLESS_DELAY_S, INT_MAX,
+		    .built_in = DISKLESS_DELAY_S,
 		    .effect =
 		        "svipd may be too late to keep the replicas from copying a master that restarts empty or with old data" },
-		[SETUP_IGNORE_DISK_ERRORS] = { 1, 1, .boolean = true,
+		[RECOMMENDED_IGNORE_DISK_ERRORS] = { 1, 1, .boolean = true,
 		    .effect =
 		        "a replica that cannot save aborts, and restarts with old data that Sentinel may promote",
 		    .price = "such a replica keeps running while its disk falls behind" },
-		[SETUP_CRASH_MEMCHECK] = { 0, 0, .built_in = 1, .boolean = true,
+		[RECOMMENDED_CRASH_MEMCHECK] = { 0, 0, .built_in = 1, .boolean = true,
 		    .effect =
 		        "a master that crashes tests its memory before it exits, and clients wait several seconds for each GB",
 		    .price = "a crash report no longer tells whether the RAM is faulty" },
-		[SETUP_QUORUM] = { majority, majority, .by_hand = true,
+		[RECOMMENDED_QUORUM] = { majority, majority, .by_hand = true,
 		    .effect = "the quorum is not the smallest majority of the Sentinels" },
-		[SETUP_DOWN_AFTER] = { (int)max_ms(tolerated_ms, DOWN_AFTER_MS), INT_MAX,
+		[RECOMMENDED_DOWN_AFTER] = { (int)max_ms(tolerated_ms, DOWN_AFTER_MS), INT_MAX,
 		    .tolerated = (int)tolerated_ms,
 		    .effect = set->auto_failover
 		                  ? "svipd leaves some failovers to Sentinel, which can take longer"
 		                  : "a short stall can cause a failover",
 		    .price = "Sentinel replaces a Redis that hangs only after this time" },
-		[SETUP_FAILOVER_TIMEOUT] = { FAILOVER_TIMEOUT_MS, FAILOVER_TIMEOUT_MS,
+		[RECOMMENDED_FAILOVER_TIMEOUT] = { FAILOVER_TIMEOUT_MS, FAILOVER_TIMEOUT_MS,
 		    .effect =
 		        "Sentinel waits twice that long before it repeats a failed failover" },
 	};

@@ -3,7 +3,36 @@
 #ifndef CLUSTER_RECOMMENDATION_H
 #define CLUSTER_RECOMMENDATION_H
 
-#include "setup.h"
+#include <svip/settings.h>
+
+#include "wire/config_reply.h"
+
+enum recommended_key {
+	/* Of each node's Redis; "yes" is 1, and "no" is 0. */
+	RECOMMENDED_APPENDONLY,
+	RECOMMENDED_MIN_REPLICAS,
+	RECOMMENDED_DISKLESS,
+	RECOMMENDED_DISKLESS_DELAY,
+	RECOMMENDED_IGNORE_DISK_ERRORS, /* unknown before Redis 7.0 */
+	RECOMMENDED_CRASH_MEMCHECK,
+	/* Of each Sentinel. */
+	RECOMMENDED_QUORUM,
+	RECOMMENDED_DOWN_AFTER,
+	RECOMMENDED_FAILOVER_TIMEOUT,
+	RECOMMENDED_KEYS,
+	RECOMMENDED_REDIS_KEYS = RECOMMENDED_QUORUM,
+};
+
+static inline const char *
+recommended_name(enum recommended_key key)
+{
+	static const char *const names[RECOMMENDED_KEYS] = { "appendonly", "min-replicas-to-write",
+		"repl-diskless-sync", "repl-diskless-sync-delay",
+		"replica-ignore-disk-write-errors", "crash-memcheck-enabled", "quorum",
+		"down-after-milliseconds", "failover-timeout" };
+
+	return names[key];
+}
 
 /* For a setting of Redis or Sentinel. "yes" is 1, and "no" is 0. */
 struct recommendation {
@@ -17,7 +46,7 @@ struct recommendation {
 	const char *price;  /* of the recommended value, or NULL */
 };
 
-struct recommendation recommendation_get(const struct settings *, enum setup_key);
+struct recommendation recommendation_get(const struct settings *, enum recommended_key);
 
 bool recommendation_accepts(const struct recommendation *, int value);
 

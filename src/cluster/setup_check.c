@@ -38,7 +38,7 @@ static svip_ms began;
 static int n_results;
 
 static void
-store(const struct reader *r, enum setup_key key, int value)
+store(const struct reader *r, enum recommended_key key, int value)
 {
 	ipc_server_snapshot()->setup[r->instance].value[key][r->server] = value;
 }
@@ -47,7 +47,8 @@ static void
 on_redis(void *ctx, uint64_t key, const struct redisReply *reply, svip_ms asked)
 {
 	if (reply != NULL)
-		store(((struct probe *)ctx)->ctx, (enum setup_key)key, config_reply_number(reply));
+		store(((struct probe *)ctx)->ctx, (enum recommended_key)key,
+		    config_reply_number(reply));
 }
 
 static void
@@ -94,9 +95,9 @@ on_sentinel(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms ask
 
 	if (readiness_reply_monitor(reply, &m) != REPLY_FINE)
 		return;
-	store(r, SETUP_QUORUM, m.quorum);
-	store(r, SETUP_DOWN_AFTER, m.down_after_ms);
-	store(r, SETUP_FAILOVER_TIMEOUT, m.failover_timeout_ms);
+	store(r, RECOMMENDED_QUORUM, m.quorum);
+	store(r, RECOMMENDED_DOWN_AFTER, m.down_after_ms);
+	store(r, RECOMMENDED_FAILOVER_TIMEOUT, m.failover_timeout_ms);
 }
 
 static void
@@ -127,10 +128,10 @@ ask(struct probe *p)
 		    RCONN_WORDS("SENTINEL", "MASTER", context_get()->slot[r->instance].name),
 		    on_sentinel, 0);
 	/* Redis 6.2 takes one name for each CONFIG GET. */
-	for (int key = 0; key < SETUP_REDIS_KEYS && !r->sentinel && p->conn != NULL; key++)
+	for (int key = 0; key < RECOMMENDED_REDIS_KEYS && !r->sentinel && p->conn != NULL; key++)
 		(void)rconn_ask(p->conn,
-		    RCONN_WORDS("CONFIG", "GET", setup_name((enum setup_key)key)), on_redis,
-		    (uint64_t)key);
+		    RCONN_WORDS("CONFIG", "GET", recommended_name((enum recommended_key)key)),
+		    on_redis, (uint64_t)key);
 	if (!r->sentinel && r->server == context_get()->set->self && p->conn != NULL)
 		(void)rconn_ask(p->conn, RCONN_WORDS("INFO", "server"), on_local_info, 0);
 }

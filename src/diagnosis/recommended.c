@@ -27,24 +27,24 @@ append(char *text, const char *separator, const char *part)
 }
 
 static const char *
-name_of(enum setup_key key)
+name_of(enum recommended_key key)
 {
-	return key == SETUP_DOWN_AFTER ? "down-after" : setup_name(key);
+	return key == RECOMMENDED_DOWN_AFTER ? "down-after" : recommended_name(key);
 }
 
 static const char *
-commands_text(
-    const struct cause *c, enum setup_key key, const char *host, uint16_t port, const char *value)
+commands_text(const struct cause *c, enum recommended_key key, const char *host, uint16_t port,
+    const char *value)
 {
-	bool redis = key < SETUP_REDIS_KEYS;
+	bool redis = key < RECOMMENDED_REDIS_KEYS;
 	const char *cli = markup_cli(
 	    c->set, redis ? set_redis_auth(c->set, c->conf) : &c->set->sentinel_auth, host, port);
 
 	if (redis)
-		return text_of(
-		    "«%s CONFIG SET %s %s»; «%s CONFIG REWRITE»", cli, setup_name(key), value, cli);
-	return text_of(
-	    "«%s SENTINEL SET %s %s %s»", cli, text_shell(c->conf->name), setup_name(key), value);
+		return text_of("«%s CONFIG SET %s %s»; «%s CONFIG REWRITE»", cli,
+		    recommended_name(key), value, cli);
+	return text_of("«%s SENTINEL SET %s %s %s»", cli, text_shell(c->conf->name),
+	    recommended_name(key), value);
 }
 
 /* The servers that lack the wanted value of a setting, and what to do about it. */
@@ -61,35 +61,36 @@ struct lack {
 
 /* `tune` runs only on nodes, and changes no value that is fine. */
 static bool
-is_for_tune(const struct cause *c, enum setup_key key, int server, int value)
+is_for_tune(const struct cause *c, enum recommended_key key, int server, int value)
 {
 	struct recommendation rule = recommendation_get(c->set, key);
-	bool is_on_node = key < SETUP_REDIS_KEYS || report_sentinel_node(c->report, server) != -1;
+	bool is_on_node =
+	    key < RECOMMENDED_REDIS_KEYS || report_sentinel_node(c->report, server) != -1;
 
 	return is_on_node && !rule.by_hand && !recommendation_accepts(&rule, value);
 }
 
 static const char *
-advise_tune(enum setup_key key, bool everywhere)
+advise_tune(enum recommended_key key, bool everywhere)
 {
 	const char *hosts = everywhere ? "on each node" : "on each such node";
 
-	if (key == SETUP_MIN_REPLICAS)
+	if (key == RECOMMENDED_MIN_REPLICAS)
 		return text_of("unless it is a cache, %s: «svipctl tune»", hosts);
 	return text_of("%s: «svipctl tune»", hosts);
 }
 
 /* Returns what must be true before the commands for a setting, or NULL. */
 static const char *
-name_condition(enum setup_key key)
+name_condition(enum recommended_key key)
 {
-	return key == SETUP_MIN_REPLICAS
+	return key == RECOMMENDED_MIN_REPLICAS
 	           ? "only while that many replicas are connected, because writes fail otherwise"
 	           : NULL;
 }
 
 static void
-find_lack(const struct cause *c, enum setup_key key, int servers, int want, struct lack *l)
+find_lack(const struct cause *c, enum recommended_key key, int servers, int want, struct lack *l)
 {
 	const struct setup *setup = &c->report->snapshot->setup[c->index];
 	struct recommendation rule = recommendation_get(c->set, key);
@@ -100,8 +101,9 @@ find_lack(const struct cause *c, enum setup_key key, int servers, int want, stru
 		(void)append(l->remedy, "", text_of("%s:", name_condition(key)));
 	for (int i = 0; i < servers && setup->id == c->conf->id; i++) {
 		int value = setup->value[key][i];
-		struct svip_host host =
-		    key < SETUP_REDIS_KEYS ? setup_redis(c->set, c->conf, i) : c->set->sentinel[i];
+		struct svip_host host = key < RECOMMENDED_REDIS_KEYS
+		                            ? setup_redis(c->set, c->conf, i)
+		                            : c->set->sentinel[i];
 
 		if (value == SETTING_UNKNOWN || value == want)
 			continue;
@@ -129,19 +131,19 @@ find_lack(const struct cause *c, enum setup_key key, int servers, int want, stru
 static void
 note_persistence(const struct cause *c, const struct lack *l, recommended_note *note, void *ctx)
 {
-	const int *value = c->report->snapshot->setup[c->index].value[SETUP_APPENDONLY];
+	const int *value = c->report->snapshot->setup[c->index].value[RECOMMENDED_APPENDONLY];
 	bool saves_nothing = c->slot->redis.save == DURABILITY_NOTHING;
 	int with_file = 0;
 
 	for (int i = 0; i < c->set->n_nodes; i++)
 		with_file += value[i] == 1;
 	if (with_file == 0)
-		note(ctx, name_of(SETUP_APPENDONLY),
+		note(ctx, name_of(RECOMMENDED_APPENDONLY),
 		    text_of("%s: %s", c->conf->name,
 		        recommendation_describe_loss(saves_nothing ? "" : NULL)),
 		    RECOMMENDATION_ADVISE_AOF, NULL);
 	else
-		note(ctx, name_of(SETUP_APPENDONLY),
+		note(ctx, name_of(RECOMMENDED_APPENDONLY),
 		    text_of("%s: appendonly is %s: " RECOMMENDATION_MIXED_FILES, c->conf->name,
 		        l->where),
 		    with_file == c->set->n_nodes - 1
@@ -152,10 +154,10 @@ note_persistence(const struct cause *c, const struct lack *l, recommended_note *
 
 /* Returns true if a server lacks the wanted value, and then calls note() unless that is NULL. */
 static bool
-compare(const struct cause *c, enum setup_key key, recommended_note *note, void *ctx)
+compare(const struct cause *c, enum recommended_key key, recommended_note *note, void *ctx)
 {
 	struct recommendation rule = recommendation_get(c->set, key);
-	int servers = key < SETUP_REDIS_KEYS ? c->set->n_nodes : c->set->n_sentinels;
+	int servers = key < RECOMMENDED_REDIS_KEYS ? c->set->n_nodes : c->set->n_sentinels;
 	const int *value = c->report->snapshot->setup[c->index].value[key];
 	int want = recommendation_choose_value(&rule, value, servers);
 	const char *remedy, *brief = NULL;
@@ -166,7 +168,7 @@ compare(const struct cause *c, enum setup_key key, recommended_note *note, void 
 	find_lack(c, key, servers, want, &l);
 	if (l.n == 0 || note == NULL)
 		return l.n > 0;
-	if (key == SETUP_APPENDONLY) {
+	if (key == RECOMMENDED_APPENDONLY) {
 		note_persistence(c, &l, note, ctx);
 		return true;
 	}
@@ -178,7 +180,7 @@ compare(const struct cause *c, enum setup_key key, recommended_note *note, void 
 		    name_condition(key) != NULL ? text_of(", %s", name_condition(key)) : "",
 		    commands_text(c, key, "HOST", l.port, recommendation_format(&rule, want)));
 	note(ctx, name_of(key),
-	    text_of("%s: %s is %s, and not %s%s", c->conf->name, setup_name(key),
+	    text_of("%s: %s is %s, and not %s%s", c->conf->name, recommended_name(key),
 	        l.n == servers && l.one_value
 	            ? text_of("%s on each host", recommendation_format(&rule, l.value))
 	            : l.where,
@@ -189,7 +191,7 @@ compare(const struct cause *c, enum setup_key key, recommended_note *note, void 
 }
 
 static void
-compare_servers(const struct report *r, enum setup_key key, recommended_note *note, void *ctx)
+compare_servers(const struct report *r, enum recommended_key key, recommended_note *note, void *ctx)
 {
 	static struct cause c;
 	int n = 0;
@@ -204,7 +206,7 @@ compare_servers(const struct report *r, enum setup_key key, recommended_note *no
 	}
 	if (n > INSTANCES_MAX)
 		note(ctx, name_of(key),
-		    text_of("%s also differs for %d more of the masters", setup_name(key),
+		    text_of("%s also differs for %d more of the masters", recommended_name(key),
 		        n - INSTANCES_MAX),
 		    "correct those above, and check again", NULL);
 }
@@ -227,8 +229,8 @@ recommended_each(const struct report *r, recommended_note *note, void *ctx)
 {
 	if (r->set->n_nodes == 1)
 		return;
-	for (int key = 0; key < SETUP_KEYS; key++)
-		compare_servers(r, (enum setup_key)key, note, ctx);
+	for (int key = 0; key < RECOMMENDED_KEYS; key++)
+		compare_servers(r, (enum recommended_key)key, note, ctx);
 	if (!r->set->auto_failover)
 		note(ctx, "auto-failover",
 		    "auto-failover is off: a failover waits for Sentinel's timeout",

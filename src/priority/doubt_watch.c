@@ -72,7 +72,8 @@ on_diskless(int instance, svip_ms asked, const char *value)
 static void
 on_delay(int instance, svip_ms asked, const char *value)
 {
-	struct recommendation r = recommendation_get(context_get()->set, SETUP_DISKLESS_DELAY);
+	struct recommendation r =
+	    recommendation_get(context_get()->set, RECOMMENDED_DISKLESS_DELAY);
 
 	watch_of(instance)->delays_sync = value != NULL && strtoll(value, NULL, 10) >= r.least;
 }

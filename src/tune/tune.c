@@ -140,13 +140,12 @@ tune_server(struct tune *t, int instance)
 	struct tune_server s;
 
 	if (tune_server_open(t, &s, instance)) {
-		bool restarts_late = tune_unit(t, &s);
-
+		tune_unit(t, &s);
 		tune_upgrades(t, &s);
 		if (s.file[0] != '\0')
 			tune_save_check_rewriting(t, &s);
 		tune_bind(t, &s);
-		tune_redis(t, &s, !restarts_late);
+		tune_redis(t, &s);
 		if (!t->given->cache)
 			tune_aof(t, &s);
 	}

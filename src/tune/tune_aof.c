@@ -319,7 +319,7 @@ static bool
 change_setting(struct aof *a)
 {
 	struct tune *t = a->tune;
-	const struct recommendation rule = recommendation_get(t->set, SETUP_APPENDONLY);
+	const struct recommendation rule = recommendation_get(t->set, RECOMMENDED_APPENDONLY);
 	const char *why = NULL;
 
 	if (tune_begin(

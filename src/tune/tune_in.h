@@ -116,6 +116,7 @@ struct tune_server {
 	pid_t pid;
 	char file[SET_PATH_MAX]; /* its redis.conf; empty unless all of that can be read */
 	const json_t *unit;      /* see units.h; NULL if there is none, or it is unknown */
+	bool may_restart_early;  /* the unit's RestartSec stays too short, or cannot be asked */
 };
 
 /* Connects and logs in. The caller closes the connection, also after a failure. */
@@ -220,11 +221,11 @@ struct tune_others tune_replicas_count_files(const struct tune *, struct tune_se
 void tune_aof_reserve(struct tune_server *);
 /* Turns the file on if the operator wants it, and notes what a power cut would lose. */
 void tune_aof(struct tune *, struct tune_server *);
-/* `restarts_early` is the opposite of tune_unit()'s result. */
-void tune_redis(struct tune *, struct tune_server *, bool restarts_early);
+/* Call tune_unit() first. */
+void tune_redis(struct tune *, struct tune_server *);
 void tune_bind(struct tune *, struct tune_server *);
-/* Tunes the server's unit. Returns false if its RestartSec stays too short. */
-bool tune_unit(struct tune *, struct tune_server *);
+/* Tunes the server's unit, and sets may_restart_early. */
+void tune_unit(struct tune *, struct tune_server *);
 void tune_upgrades(struct tune *, const struct tune_server *);
 void tune_sentinels(struct tune *);
 

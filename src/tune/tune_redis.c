@@ -10,7 +10,7 @@
 #include "util/text.h"
 
 struct setting {
-	enum setup_key key;
+	enum recommended_key key;
 	const char *name;
 	struct recommendation rule;
 	int running, at_start; /* the second is that of the next start */
@@ -21,7 +21,7 @@ struct setting {
 static int
 get_built_in_value(const struct tune_server *s, const struct setting *x)
 {
-	return x->key == SETUP_DISKLESS && s->before_7 ? 0 : x->rule.built_in;
+	return x->key == RECOMMENDED_DISKLESS && s->before_7 ? 0 : x->rule.built_in;
 }
 
 /* Returns false if this version lacks the setting, or it cannot be read. */
@@ -45,11 +45,11 @@ read_setting(struct tune *t, struct tune_server *s, struct setting *x)
 
 /* Returns true if min-replicas-to-write does no harm. Otherwise it records why it is left. */
 static bool
-may_require_replica(struct tune *t, struct tune_server *s, bool restarts_early)
+may_require_replica(struct tune *t, struct tune_server *s)
 {
-	const char *name = setup_name(SETUP_MIN_REPLICAS), *why;
+	const char *name = recommended_name(RECOMMENDED_MIN_REPLICAS), *why;
 
-	if (restarts_early) {
+	if (s->may_restart_early) {
 		tune_leave(t, s->name, name,
 		    "without RestartSec=1, a crash would cost seconds of NOREPLICAS errors",
 		    "correct the unit first; " TUNE_AGAIN);
@@ -64,13 +64,13 @@ may_require_replica(struct tune *t, struct tune_server *s, bool restarts_early)
 
 /* Returns true if the change is safe and will succeed. Otherwise it records why it is left. */
 static bool
-may_change(struct tune *t, struct tune_server *s, const struct setting *x, bool restarts_early)
+may_change(struct tune *t, struct tune_server *s, const struct setting *x)
 {
 	if (x->must_save && !tune_save_is_possible(t, s, x->name))
 		return false;
 	if (x->must_set && !tune_server_may_set(t, s, x->name))
 		return false;
-	return x->key != SETUP_MIN_REPLICAS || may_require_replica(t, s, restarts_early);
+	return x->key != RECOMMENDED_MIN_REPLICAS || may_require_replica(t, s);
 }
 
 static bool
@@ -102,9 +102,9 @@ note_template_line(struct tune *t, const struct tune_server *s, const struct set
 }
 
 static void
-tune_setting(struct tune *t, struct tune_server *s, enum setup_key key, bool restarts_early)
+tune_setting(struct tune *t, struct tune_server *s, enum recommended_key key)
 {
-	struct setting x = { key, setup_name(key), .rule = recommendation_get(t->set, key) };
+	struct setting x = { key, recommended_name(key), .rule = recommendation_get(t->set, key) };
 
 	if (!read_setting(t, s, &x))
 		return;
@@ -113,18 +113,18 @@ tune_setting(struct tune *t, struct tune_server *s, enum setup_key key, bool res
 		tune_save_leave_overridden(
 		    t, s, x.name, &x.saved, recommendation_format(&x.rule, x.rule.least));
 	else if ((!x.must_set && !x.must_save) ||
-	         (may_change(t, s, &x, restarts_early) && change_setting(t, s, &x)))
+	         (may_change(t, s, &x) && change_setting(t, s, &x)))
 		note_template_line(t, s, &x);
 }
 
 void
-tune_redis(struct tune *t, struct tune_server *s, bool restarts_early)
+tune_redis(struct tune *t, struct tune_server *s)
 {
-	for (int key = 0; key < SETUP_REDIS_KEYS; key++) {
+	for (int key = 0; key < RECOMMENDED_REDIS_KEYS; key++) {
 		/* A cache would rather take writes than have a replica. */
-		bool is_wanted = key != SETUP_MIN_REPLICAS || !t->given->cache;
+		bool is_wanted = key != RECOMMENDED_MIN_REPLICAS || !t->given->cache;
 
-		if (key != SETUP_APPENDONLY && is_wanted)
-			tune_setting(t, s, (enum setup_key)key, restarts_early);
+		if (key != RECOMMENDED_APPENDONLY && is_wanted)
+			tune_setting(t, s, (enum recommended_key)key);
 	}
 }

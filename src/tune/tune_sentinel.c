@@ -61,8 +61,8 @@ ask_master(
 
 /* Returns true if any Sentinel is failing over. A new timeout could abort that failover. */
 static bool
-read_values(const struct tune *t, struct sentinels *all, const char *master, enum setup_key key,
-    int value[SVIP_SENTINELS_MAX])
+read_values(const struct tune *t, struct sentinels *all, const char *master,
+    enum recommended_key key, int value[SVIP_SENTINELS_MAX])
 {
 	bool fails_over = false;
 
@@ -73,7 +73,7 @@ read_values(const struct tune *t, struct sentinels *all, const char *master, enu
 		value[i] = SETTING_UNKNOWN;
 		if (reply == NULL)
 			continue;
-		value[i] = config_value_number(conn_field(reply, setup_name(key)));
+		value[i] = config_value_number(conn_field(reply, recommended_name(key)));
 		fails_over |= strstr(conn_field(reply, "flags"), "failover_in_progress") != NULL;
 		freeReplyObject(reply);
 	}
@@ -81,10 +81,10 @@ read_values(const struct tune *t, struct sentinels *all, const char *master, enu
 }
 
 static const char *
-set_value(struct conn *c, const char *master, enum setup_key key, const char *value)
+set_value(struct conn *c, const char *master, enum recommended_key key, const char *value)
 {
 	redisReply *reply =
-	    conn_command(c, "SENTINEL SET %s %s %s", master, setup_name(key), value);
+	    conn_command(c, "SENTINEL SET %s %s %s", master, recommended_name(key), value);
 	const char *why = tune_check_reply(c, reply);
 
 	freeReplyObject(reply);
@@ -99,8 +99,8 @@ struct monitor {
 };
 
 static void
-tune_timeout(
-    struct tune *t, struct sentinels *all, const struct monitor *m, enum setup_key key, int own)
+tune_timeout(struct tune *t, struct sentinels *all, const struct monitor *m,
+    enum recommended_key key, int own)
 {
 	struct recommendation rule = recommendation_get(t->set, key);
 	int value[SVIP_SENTINELS_MAX], n = t->set->n_sentinels;
@@ -113,14 +113,14 @@ tune_timeout(
 	if (recommendation_tolerates(&rule, value, n))
 		return;
 	if (fails_over) {
-		tune_leave(t, m->name, setup_name(key), "a failover is in progress",
+		tune_leave(t, m->name, recommended_name(key), "a failover is in progress",
 		    "wait until it has ended; " TUNE_AGAIN);
 		return;
 	}
 	why = tune_check_permission(&all->conn[m->sentinel], "SENTINEL");
 	wanted = recommendation_format(&rule, recommendation_choose_value(&rule, value, n));
 	if (tune_begin(
-	        t, &(struct tune_change){ m->name, setup_name(key),
+	        t, &(struct tune_change){ m->name, recommended_name(key),
 	               recommendation_format(&rule, own), wanted, rule.effect, rule.price }) &&
 	    why == NULL)
 		why = set_value(&all->conn[m->sentinel], m->master, key, wanted);
@@ -142,9 +142,10 @@ tune_monitor(struct tune *t, struct sentinels *all, int sentinel, const char *ma
 		    "make sure that it runs, monitors this master, and accepts the login in svipd.conf; " TUNE_AGAIN);
 		return;
 	}
-	for (int key = SETUP_REDIS_KEYS; key < SETUP_KEYS; key++)
-		tune_timeout(t, all, &m, (enum setup_key)key,
-		    config_value_number(conn_field(reply, setup_name((enum setup_key)key))));
+	for (int key = RECOMMENDED_REDIS_KEYS; key < RECOMMENDED_KEYS; key++)
+		tune_timeout(t, all, &m, (enum recommended_key)key,
+		    config_value_number(
+		        conn_field(reply, recommended_name((enum recommended_key)key))));
 	freeReplyObject(reply);
 }
 

@@ -163,29 +163,27 @@ limit_running_core(struct tune *t, const struct tune_server *s)
 	    "follow \"Restart Redis everywhere\" in OPERATE.md");
 }
 
-bool
+void
 tune_unit(struct tune *t, struct tune_server *s)
 {
-	bool restarts_late = true;
-
 	if (!units_have_systemd())
-		return true;
+		return;
 	if (s->unit == NULL) {
 		tune_leave(t, s->name, "unit",
 		    t->units == NULL ? "systemd does not answer" : "no unit is known to run it",
 		    "by hand, give the unit that starts it TimeoutStartSec=infinity, LimitCORE=1 and RestartSec=1 under [Service], and Before=" UNITS_STOP
 		    " under [Unit]; afterwards: «systemctl daemon-reload». That does not end this message");
-		return t->units != NULL;
+		s->may_restart_early = t->units == NULL;
+		return;
 	}
 	for (int key = 0; key < RECOMMENDATION_UNIT_KEYS; key++) {
 		if (!change_unit(t, s->unit, (enum recommendation_unit_key)key) &&
 		    key == RECOMMENDATION_RESTART_DELAY)
-			restarts_late = false;
+			s->may_restart_early = true;
 	}
 	if (t->set->handover_on_stop && t->set->n_nodes > 1)
 		order_unit(t, s->unit);
 	limit_running_core(t, s);
-	return restarts_late;
 }
 
 /* ---- upgrades ---- */
