@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "conf_in.h"
+#include "os/same_file.h"
 
 /* Reads up to max bytes, and adds a NUL. Returns their number, or -errno; -EFBIG: too many. */
 static long
@@ -56,6 +57,21 @@ conf_slurp(const char *name, char *buf, size_t max, struct stat *st)
 	n = fstat(fd, st) == 0 ? slurp(fd, buf, max) : -errno;
 	close(fd);
 	return n;
+}
+
+/* Returns the directory of an absolute path (text_of()). */
+static const char *
+format_directory(const char *path)
+{
+	return text_of("%.*s/", (int)(strrchr(path, '/') - path), path);
+}
+
+bool
+conf_is_in_same_directory(const char *a, const char *b)
+{
+	const char *one = format_directory(a), *other = format_directory(b);
+
+	return strcmp(one, other) == 0 || is_same_file(one, other);
 }
 
 /* Reads the file's text; returns NULL, or what is wrong with it. */

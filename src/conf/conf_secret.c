@@ -15,8 +15,6 @@
 #include "net/tls.h"
 #include "util/own_file.h"
 
-enum { KEY_FILE_MAX = 4096 };
-
 /* ---- users ---- */
 
 static void
@@ -194,11 +192,9 @@ read_secret(struct conf_loader *l, const struct conf_value *v, char *buf, size_t
 	return -1;
 }
 
-/* Parses the text of the key file, which has one key per line. */
-static void
-read_keys(struct conf_loader *l, const struct conf_value *v, char *text)
+const char *
+conf_parse_keys(const char *file, char *text, struct set_keys *keys)
 {
-	struct set_keys *keys = &l->set->keys;
 	const char *at;
 
 	for (int line = 1; (at = strsep(&text, "\n")) != NULL; line++) {
@@ -209,24 +205,29 @@ read_keys(struct conf_loader *l, const struct conf_value *v, char *text)
 			len--;
 		if (len == 0)
 			continue;
-		if (keys->n == SET_KEYS_MAX) {
-			conf_fault(l, v->at, "line %d of \"%s\": more than %d keys", line, v->text,
-			    SET_KEYS_MAX);
-			return;
-		}
+		if (keys->n == SET_KEYS_MAX)
+			return text_of(
+			    "line %d of \"%s\": more than %d keys", line, file, SET_KEYS_MAX);
 		if (len != 2 * SVIP_KEY_LEN || sodium_hex2bin(keys->key[keys->n].bytes,
-		                                   SVIP_KEY_LEN, at, len, NULL, NULL, NULL) != 0) {
-			conf_fault(l, v->at,
+		                                   SVIP_KEY_LEN, at, len, NULL, NULL, NULL) != 0)
+			return text_of(
 			    "line %d of \"%s\" is not a key of 64 hexadecimal digits (create one with svipctl keygen)",
-			    line, v->text);
-			return;
-		}
+			    line, file);
 		(void)sscanf(comment, "# key %9u", &keys->key[keys->n++].number);
 	}
-	if (keys->n == 0)
-		conf_wrong(l, v, "contains no key");
-	if (keys->n == 2 &&
-	    sodium_memcmp(keys->key[0].bytes, keys->key[1].bytes, SVIP_KEY_LEN) == 0)
+	return keys->n == 0 ? text_of("\"%s\" contains no key", file) : NULL;
+}
+
+static void
+read_keys(struct conf_loader *l, const struct conf_value *v, char *text)
+{
+	struct set_keys *keys = &l->set->keys;
+	const char *why = conf_parse_keys(v->text, text, keys);
+
+	if (why != NULL)
+		conf_fault(l, v->at, "%s", why);
+	else if (keys->n == 2 &&
+	         sodium_memcmp(keys->key[0].bytes, keys->key[1].bytes, SVIP_KEY_LEN) == 0)
 		conf_say(l, CONF_WARNING, v->at, "\"%s\" contains the same key twice", v->text);
 }
 
@@ -266,6 +267,32 @@ read_password(struct conf_loader *l, const struct conf_value *v, struct set_auth
 		conf_wrong(l, v, "has an empty first line: the password must be on the first line");
 	else
 		warn_of_space(l, v, auth->password);
+}
+
+/* Numbers the logins: Sentinel's, the common one of Redis, and then those of the vip blocks. */
+static const char *
+get_password_file(const struct settings *set, int login)
+{
+	if (login == 0)
+		return set->sentinel_auth.file;
+	return login == 1 ? set->redis_auth.file : set->instance[login - 2].redis_auth.file;
+}
+
+int
+conf_list_password_files(const struct settings *set, const char *path[CONF_PASSWORD_FILES_MAX])
+{
+	int n = 0;
+
+	for (int login = 0; login < 2 + set->n_instances; login++) {
+		const char *file = get_password_file(set, login);
+		int first = 0;
+
+		while (strcmp(get_password_file(set, first), file) != 0)
+			first++;
+		if (first == login && file[0] != '\0')
+			path[n++] = file;
+	}
+	return n;
 }
 
 static void
@@ -392,10 +419,10 @@ void
 conf_secrets_read(struct conf_loader *l)
 {
 	const struct conf_value *v = conf_one(&l->global, "key-file");
-	char text[KEY_FILE_MAX + 1];
+	char text[CONF_KEY_FILE_MAX + 1];
 
 	check_readers(l);
-	if (v != NULL && l->host != NULL && read_secret(l, v, text, KEY_FILE_MAX) > 0)
+	if (v != NULL && l->host != NULL && read_secret(l, v, text, CONF_KEY_FILE_MAX) > 0)
 		read_keys(l, v, text);
 	sodium_memzero(text, sizeof(text));
 	need_password(l, &l->global, "sentinel-user", "sentinel-password-file");

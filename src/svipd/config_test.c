@@ -8,13 +8,11 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "conf/conf.h"
 #include "os/priv.h"
 #include "os/same_file.h"
-#include "util/text.h"
 
 /*
  * Returns true if the service starts as its own user, which it does under systemd. Other init
@@ -72,40 +70,20 @@ config_test(const char *file, const char *service_file)
 	return 0;
 }
 
-static bool
-is_in_same_directory(const char *a, const char *b)
-{
-	return is_same_file(text_of("%.*s.", (int)(basename(a) - a), a),
-	    text_of("%.*s.", (int)(basename(b) - b), b));
-}
-
-/* Numbers the logins: Sentinel's, the common one of Redis, and then those of the vip blocks. */
-static const char *
-get_password_file(const struct settings *set, int login)
-{
-	if (login == 0)
-		return set->sentinel_auth.file;
-	return login == 1 ? set->redis_auth.file : set->instance[login - 2].redis_auth.file;
-}
-
 int
 config_list_password_files(const char *file)
 {
 	static struct conf_report report;
 	struct settings *set = host_load(file, NULL, &report);
+	const char *path[CONF_PASSWORD_FILES_MAX];
 
 	if (set == NULL) {
 		conf_report_print(&report, stderr, stderr);
 		return 1;
 	}
-	for (int login = 0; login < 2 + set->n_instances; login++) {
-		const char *path = get_password_file(set, login);
-		int first = 0;
-
-		while (strcmp(get_password_file(set, first), path) != 0)
-			first++;
-		if (first == login && path[0] != '\0' && is_in_same_directory(path, file))
-			puts(basename(path));
+	for (int i = 0, n = conf_list_password_files(set, path); i < n; i++) {
+		if (conf_is_in_same_directory(path[i], file))
+			puts(basename(path[i]));
 	}
 	settings_free(set);
 	return 0;
