@@ -206,7 +206,7 @@ load(const char *file, const int *draft, const struct conf_host *host, struct co
 	};
 
 	/* Leave the messages alone, so that their memory pages stay unallocated. */
-	report->n = report->n_faults = report->n_left_out = 0;
+	report->n = report->n_faults = report->n_left_out = report->n_included = 0;
 	report->denied = false;
 	if (l.set == NULL)
 		conf_fault(&l, (struct conf_at){ NULL, 0, 0 }, "out of memory");
@@ -217,6 +217,8 @@ load(const char *file, const int *draft, const struct conf_host *host, struct co
 		conf_parse(&l, i);
 		conf_file_includes(&l);
 	}
+	for (int i = 1; i < l.n_files; i++)
+		memcpy(report->included[report->n_included++], l.file[i].name, SET_PATH_MAX);
 	if (l.n_files > 0 && !conf_report_full(report))
 		read_settings(&l);
 	free_block(&l.global);

@@ -27,7 +27,6 @@
 #include "util/text.h"
 
 enum {
-	CONF_FILES_MAX = 64,               /* the most files, including all included ones */
 	CONF_WORD_MAX = SVIP_TEXT_MAX - 1, /* the maximum length of one word, in bytes */
 	CONF_KEYS_MAX = 72,
 };

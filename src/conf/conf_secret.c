@@ -341,8 +341,8 @@ conf_secrets_read_vip(struct conf_loader *l, const struct conf_block *b, struct 
 
 /*
  * Rejects a TLS file on which OpenSSL would block, such as a pipe, a private key that others may
- * read, and a file that svipd's own user may not read. A missing file is left to OpenSSL, whose
- * error is clear enough.
+ * read, and a file that svipd's own user may not read. It also reports a missing file, because
+ * OpenSSL would name only the first.
  */
 static void
 check_file(struct conf_loader *l, const struct conf_value *v, bool secret)
@@ -355,10 +355,12 @@ check_file(struct conf_loader *l, const struct conf_value *v, bool secret)
 	if (v == NULL || l->host == NULL)
 		return;
 	why = conf_access_fault(l, v->text, R_OK);
-	if (why != NULL)
+	if (why == NULL && stat(v->text, &st) == -1)
+		why = text_of("can't be used: %s", strerror(errno));
+	if (why != NULL) {
 		conf_wrong(l, v, why);
-	if (why != NULL || stat(v->text, &st) == -1)
 		return;
+	}
 	n = conf_slurp(v->text, begin, sizeof(begin) - 1, NULL);
 	n = n == -EFBIG ? (long)sizeof(begin) - 1 : n;
 	if (!S_ISREG(st.st_mode))

@@ -28,8 +28,8 @@
 
 /* ---- setup_files.c ---- */
 
-/* svipd.conf, the key, Sentinel's password, and one password for each master. */
-enum { SETUP_FILES_MAX = 3 + SVIP_INSTANCES_MAX };
+/* svipd.conf, the key, Sentinel's password, the common one of Redis, and one for each master. */
+enum { SETUP_FILES_MAX = 4 + SVIP_INSTANCES_MAX };
 
 struct setup_file {
 	char path[SET_PATH_MAX];
@@ -85,6 +85,12 @@ void setup_repair_print_stop_and_undo(const struct setup_files *, const struct g
  * can't use an existing directory, a kept password or a TLS file.
  */
 void setup_owner_change(const struct setup_files *, const struct given *);
+/*
+ * Gives the files, and a new directory, to this user, and warns if the user can't write to an
+ * existing directory. Returns 0 or -errno.
+ */
+struct passwd;
+int setup_owner_give(const struct setup_files *, const struct passwd *);
 
 /* ---- setup_login.c ---- */
 

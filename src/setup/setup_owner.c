@@ -98,12 +98,22 @@ warn_of_foreign_directory(const struct passwd *user, const char *directory)
 	if (stat(directory, &st) == -1 || has_access(user, &st, S_IWOTH | S_IXOTH))
 		return;
 	generate_complain(
-	    directory, text_of("the user " SETUP_USER
-	                       " may not %s; if only svipd uses it, run: chown " SETUP_USER ": %s",
+	    directory, text_of("the user %s may not %s; if only svipd uses it, run: chown %s: %s",
+	                   user->pw_name,
 	                   has_access(user, &st, S_IXOTH)
 	                       ? "write to this directory, as svipctl config apply needs"
 	                       : "enter this directory",
-	                   text_shell(directory)));
+	                   text_shell(user->pw_name), text_shell(directory)));
+}
+
+int
+setup_owner_give(const struct setup_files *all, const struct passwd *user)
+{
+	int rc = give_all_to_user(user, all);
+
+	if (rc == 0)
+		warn_of_foreign_directory(user, all->directory);
+	return rc;
 }
 
 /* Looks at the directories above `path`, except for those that also lead to the new files. */
@@ -182,7 +192,7 @@ setup_owner_change(const struct setup_files *all, const struct given *g)
 	const struct passwd *found = getpwnam(SETUP_USER);
 	/* The checks below look up users, too, which overwrites *found. */
 	const struct passwd copy = found != NULL ? *found : (struct passwd){ 0 };
-	int rc = found != NULL ? give_all_to_user(&copy, all) : 0;
+	int rc = found != NULL ? setup_owner_give(all, &copy) : 0;
 	const struct passwd *user = found != NULL && rc == 0 ? &copy : NULL;
 
 	if (found == NULL)
@@ -190,8 +200,6 @@ setup_owner_change(const struct setup_files *all, const struct given *g)
 	else if (rc != 0)
 		advise_chown(
 		    all, text_of("because their owner can't be changed (%s):", strerror(-rc)));
-	else
-		warn_of_foreign_directory(user, all->directory);
 	for (int i = 0; i < all->n; i++) {
 		if (all->file[i].is_kept)
 			check_kept_password(user, all, &all->file[i]);

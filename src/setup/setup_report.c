@@ -90,37 +90,28 @@ format_file_option(const struct setup_files *files)
 	return text_of(" -f %s", text_shell(text_of("%s/svipd.conf", files->directory)));
 }
 
-/*
- * The step copies only the files that svipd.conf names, because the directory may also have this
- * host's certificate. It skips a host with another key, which may be a node of a running cluster.
- * README.md has the same text, and a test compares them.
- */
+/* README.md has the same commands, and a test compares them. */
 static void
 print_copy_step(const struct generate_found *f, const struct setup_files *files)
 {
-	const char *directory, *key;
+	bool is_usual = strcmp(files->directory, SERVICE_DIRECTORY) == 0;
 
 	if (f->n_nodes == 1 && f->own != -1) {
 		printf("# on this host: check the files\nsvipd -t%s\n", format_file_option(files));
 		return;
 	}
-	printf(
-	    "# on this host: check the files, and copy them to each node that has no other key;\n"
-	    "# if root can't log in there, see \"With sudo\" in README.md\n");
-	printf("svipd -t%s && (for host in", format_file_option(files));
+	printf("# on this host: copy the files to each other node;\n"
+	       "# if root can't log in there, see \"With sudo\" in README.md\n");
 	for (int i = 0; i < f->n_nodes; i++) {
-		if (!interfaces_have_address(&f->node[i]))
-			printf(" %s", text_addr(&f->node[i]));
+		const char *directory = text_shell(files->directory);
+
+		if (interfaces_have_address(&f->node[i]))
+			continue;
+		/* ssh gives its arguments to another shell, so they are quoted twice. */
+		printf("svipctl config export%s | ssh %s svipctl config import%s\n",
+		    is_usual ? "" : text_of(" --dir %s", directory), text_addr(&f->node[i]),
+		    is_usual ? "" : text_of(" --dir %s", text_shell(directory)));
 	}
-	directory = text_shell(files->directory);
-	key = text_shell(text_of("%s/key", files->directory));
-	printf("; do\n  ssh $host %s <%s &&\n",
-	    text_shell(text_of("test ! -e %s || cmp - %s", key, key)), key);
-	printf("  tar -C %s --no-recursion -ch . svipd.conf key $(svipd --password-files%s) |\n",
-	    directory, format_file_option(files));
-	printf("  ssh $host %s ||\n",
-	    text_shell(text_of("mkdir -p %s && tar -C %s -xp", directory, directory)));
-	printf("  { echo \"not copied to $host\"; trap 'exit 1' EXIT; }\ndone)\n");
 }
 
 static void
@@ -128,7 +119,7 @@ print_steps(const struct generate_found *f, const struct setup_files *files)
 {
 	printf("\nIf a firewall protects Redis, it must cover the VIP, too.\n");
 	printf("\nIf keepalived or a script manages the VIP today, stop here, and begin with the\n"
-	       "dry run in MIGRATE.md. Otherwise paste these steps as root, one at a time.\n\n");
+	       "dry run in MIGRATE.md. Otherwise run these commands as root, one at a time.\n\n");
 	print_copy_step(f, files);
 	printf(
 	    "\n# on every node, the master's last: apply the recommended settings; it asks first\n"

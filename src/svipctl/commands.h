@@ -19,9 +19,10 @@ struct given {
 	/* for `config generate` and `setup`; NULL: not given */
 	const char *sentinel, *user, *password_file, *ca_file, *cert_file, *key_file;
 	const char *server_name, *redis_user, *redis_password_file;
-	int allow_used_address;               /* for the commands that introduce a VIP */
-	const char *fence, *dir;              /* for `setup`; NULL: not given */
-	const char *file;                     /* for `tune`; NULL: not given */
+	int allow_used_address; /* for the commands that introduce a VIP */
+	const char *fence;      /* for `setup`; NULL: not given */
+	const char *dir;  /* for `setup`, `config export` and `config import`; NULL: not given */
+	const char *file; /* for `tune`; NULL: not given */
 	int dry_run, yes, cache, append_only; /* for `tune` */
 	int n_vips;
 	const char **vip;
@@ -111,6 +112,15 @@ json_t *reload_refuse_used_address(const struct given *);
  * until then.
  */
 command config_generate;
+
+/* Writes svipd.conf, the key and the password files to stdout. */
+command config_export;
+
+/*
+ * Installs an export from stdin. Returns 3 if the files are in place, but svipd would refuse them
+ * on this host.
+ */
+command config_import;
 
 /* Returns 0 if no other machine answers for an address, 1 if one does, and 3 if that is unknown. */
 command check_vip;

@@ -8,11 +8,13 @@ import select
 import shlex
 import shutil
 import subprocess
+import textwrap
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 from cluster import REPO, Cluster
 from netns import eventually
+from prose import unwrap_prose
 from resp import Resp
 from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, Server, add_missing_libraries, built, write
 
@@ -63,19 +65,22 @@ def at_a_terminal(host, block, *prompts, passwords=PASSWORDS, status=0, login=""
             os.close(its)
 
 
-def read_pastes() -> list[str]:
-    """Returns the ten steps of the README, with the addresses of the test hosts."""
-    readme = (REPO / "README.md").read_text()
-    block = re.search(r"^```\n(# 1\. .*?)^```", readme, re.S | re.M)[1]
-    return re.split(r"^# \d+\. .*\n", here(block), flags=re.M)[1:]
+def read_setup() -> str:
+    """Returns the README's section on the set-up, with the addresses of the test hosts."""
+    readme = unwrap_prose((REPO / "README.md").read_text())
+    return here(readme.split("## Set up three hosts\n")[1].split("\n## ")[0])
 
 
 def read_steps() -> list[str]:
-    """Returns what one types on each host without ssh, as under "With sudo", from the package to the
-    first handover. It leaves out `svipctl tune`."""
-    _, setup, copy, *_ = read_pastes()
-    return ["apt install ./svipd_*.deb", setup, copy, "service svipd start",
-            "svipctl wait-ready\nsvipctl members\n", "svipctl wait-ready && svipctl handover"]
+    """Returns the commands of the seven steps: install, setup, copy, tune, start, wait, handover."""
+    steps = re.split(r"^\d\. ", read_setup().split("\n### ")[0], flags=re.M)[1:]
+    return ["\n".join(textwrap.dedent(block).strip() for block in re.findall("```sh\n(.*?)```", step, re.S))
+            for step in steps]
+
+
+def read_sudo_commands() -> list[str]:
+    """Returns the commands that replace step 3 under "With sudo"."""
+    return re.findall("run `(.*?)`", read_setup().split("### With sudo")[1])
 
 
 class Application:
@@ -137,22 +142,22 @@ def set_up_first_host(hosts: dict[str, Server], passwords: dict[str, str] = PASS
 
 def copy_and_start(c: Cluster, hosts: dict[str, Server], tune: bool = False) -> None:
     """Copies the files, and starts svipd."""
-    copy, start = read_steps()[2:4]
+    copy, tuning, start = read_steps()[2:5]
     copy_to_others(c, hosts, copy)
     for host in reversed(hosts.values()) if tune else ():
-        at_a_terminal(host, "svipctl tune", confirmations=1)
+        at_a_terminal(host, tuning, confirmations=1)
     for host in hosts.values():
         at_a_terminal(host, start)
 
 
 def follow_the_readme(c, hosts, package, passwords=PASSWORDS, tune=False):
-    """Steps 1 to 5, of which step 4 is optional; returns the command for a handover.
+    """Steps 1 to 6, of which step 4 is optional; returns the command for a handover.
     `package` is as for install_package()."""
-    look, handover = read_steps()[4:]
+    wait, handover = read_steps()[5:]
     install_package(hosts, package)
     set_up_first_host(hosts, passwords)
     copy_and_start(c, hosts, tune)
-    at_a_terminal(hosts["h2"], f"(set -e\n{look})")
+    at_a_terminal(hosts["h1"], wait)
     return handover
 
 

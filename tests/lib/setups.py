@@ -91,18 +91,19 @@ class Setup:
         return self.c.dir / address / self.dir.name
 
     def paste_copy_step(self, done: subprocess.CompletedProcess) -> subprocess.CompletedProcess:
-        """Runs the step that setup has printed. Here, ssh runs its command with the other host's
-        directory mounted, and reaches only the cluster's nodes."""
-        step = re.search(r"^svipd -t.*?^done\)", done.stdout, re.S | re.M)[0]
-        svipd = shlex.quote(program("svipd"))
+        """Runs the commands that setup has printed, and returns the status of the last that has
+        failed. Here, ssh runs its command with the other host's directory mounted, and reaches
+        only the cluster's nodes."""
+        commands = re.findall("^svipctl config export.*", done.stdout, re.M)
+        assert commands, done
         return self.run_script(f"""
-            svipd() {{ if [ $1 = -t ]; then {svipd} "$@" >/dev/null; else {svipd} "$@"; fi; }}
+            PATH={shlex.quote(str(Path(program("svipctl")).parent))}:$PATH status=0
             ssh() {{
                 case $1 in {"|".join(map(self.c.address, self.c.nodes))}) ;; *) return 255 ;; esac
                 mkdir -p {self.c.dir}/$1
                 unshare -m sh -c 'mount --bind "$0" "$1" && eval "$2"' \\
-                    {self.c.dir}/$1 {shlex.quote(str(self.dir.parent))} "$2"
-            }}\n{step}""")
+                    {self.c.dir}/$1 {shlex.quote(str(self.dir.parent))} "${{*:2}}"
+            }}\n""" + "".join(f"{command} || status=$?\n" for command in commands) + "exit $status")
 
     def paste_advice(self, done: subprocess.CompletedProcess) -> None:
         """Runs the commands among setup's warnings. Each must succeed."""

@@ -47,7 +47,7 @@ def test_a_host_that_is_gone_delays_no_other_and_can_be_forgotten(make_cluster):
     done = run_until_done(setup)
     assert re.search(f"{GONE}: Sentinel can't reach .*{RESET}.*begin anew", done.stderr), done
     copied = setup.paste_copy_step(done)
-    assert (copied.returncode, copied.stdout) == (1, f"not copied to {GONE}\n")
+    assert copied.returncode == 255 and f"ssh {GONE} " in done.stdout
     assert all((setup.locate_copy(c.address(name)) / "key").exists() for name in ("h2", "h3"))
     assert RESET in setup.run("--vip", GONE, "--dir", c.dir / "elsewhere").stderr
 

@@ -57,7 +57,7 @@ def test_a_holder_without_a_default_route_hands_over_to_a_host_that_has_one(make
 @pytest.mark.root
 @needs_systemd
 def test_the_script_checks_only_the_route_under_the_packaged_unit(make_cluster):
-    assert "packaged systemd unit, where it checks only that the host has a default" in CHECKLIST
+    assert "cannot ping, and then checks only the route" in (REPO / "doc/svipd.conf.5").read_text()
     assert "packaged systemd unit" in (REPO / "etc/track-gateway").read_text()
     line, = re.findall("`(track-script = .*?)`", CHECKLIST)
     c, h1, *_ = begin(make_cluster, "redis", GUIDE, kind=RoutedHost)

@@ -8,9 +8,11 @@ import textwrap
 
 import netns
 import pytest
+from certificates import SERVER, secure
 from cluster import REPO, SENTINEL_PORT, server
 from netns import eventually
 from procedures import PREAMBLE, blocks_of, read_section
+from readme_steps import read_steps, read_sudo_commands
 from servers import recipes
 
 PASSWORD = "a-password-of-this-test"
@@ -142,20 +144,28 @@ def test_the_runbook_gives_sentinels_user_what_a_failover_needs_and_no_more(make
             assert r.call("ACL", "LOG") == []
 
 
-def readme_step(number, directory):
-    """A step of the README's setup, with this directory in place of /etc/svipd."""
-    step = next(step for step in (REPO / "README.md").read_text().split("\n\n") if step.startswith(f"# {number}. "))
-    return step.replace("/etc/svipd", str(directory))
+@pytest.mark.quick
+def test_the_readme_is_short_and_its_setup_has_eight_plain_commands():
+    assert len((REPO / "README.md").read_text().split()) <= 1500
+    commands = "\n".join(read_steps()).splitlines()
+    assert len(commands) <= 8
+    assert [command for command in commands + read_sudo_commands()
+            if re.search(r"[;&(`$\\]|<<|\|\|", command)] == []
 
 
 @pytest.mark.ci
-@pytest.mark.parametrize("refusing", ["10.0.0.12", "10.0.0.13"])
-def test_the_readme_names_a_host_that_has_not_got_the_files(tmp_path, refusing):
-    stand_ins = f"svipd() {{ :; }}; ssh() {{ cat >/dev/null; [ $1 != {refusing} ]; }}\n"
-    for name in "key", "svipd.conf":
-        (tmp_path / name).touch()
-    done = run_in_bash(stand_ins + readme_step(3, tmp_path))
-    assert (done.returncode, done.stdout) == (1, f"not copied to {refusing}\n")
+def test_the_backup_works_with_tls(make_cluster):
+    c = make_cluster(hosts=2, start=False, probe=False, redis=SERVER.format(port=6379),
+                     sentinel=SERVER.format(port=SENTINEL_PORT))
+    secure(c)
+    options, = re.findall("`(REDIS_OPTIONS=.*?)`", read_section("Take a backup"))
+    options = options.replace("/etc/ssl/ca.crt", "ca.crt --cert svipd.crt --key svipd.key")
+    with netns.inside(c.hosts["h2"].ns):
+        done = run_in_bash(f"cd {c.dir}; R={server('cli').removesuffix('-cli')} {options}\n"
+                           + blocks_of("Take a backup")[0])
+    assert done.returncode == 0, done
+    backup, = c.dir.glob("backup-*")
+    assert backup.stat().st_mode & 0o777 == 0o600
 
 
 # Nothing is executed under these definitions. Each command only logs itself, and fails if it is the chosen one. The rest
@@ -185,14 +195,13 @@ dbfilename=$rdb appendonly=yes appendfilename=$aof appenddirname=appendonlydir
 """
 # These change nothing, or remove only what the block has begun to write, so they may follow a failure.
 HARMLESS = r"svipctl members|podman exec svipd svipctl wait-ready|jq .*|ls -lA|rm -rf /copy|rm -f (/copy/new|\S+\.part)"
-HARMLESS += r"|(ssh \S+|sh -c) .*; svipctl tune --dry-run; }|\[ -z .*"  # the README's last step
 HARMLESS += r"|mv metrics/svipd\.new metrics/svipd\.prom"  # An empty file must replace the old metrics.
 # Each line of these blocks is an alternative to the others.
 ALTERNATIVES = "./bootstrap demo", "ufw allow"
 
 
 def command_blocks():
-    """The blocks for a shell in the whole manual. Each numbered step of the README is one, as the hosts differ."""
+    """The blocks for a shell in the whole manual."""
     for page in REPO / "README.md", *sorted(REPO.glob("doc/**/*.md")):
         for language, block in re.findall(r"^ *```(\w*)\n(.*?)^ *```", page.read_text(), re.S | re.M):
             block = textwrap.dedent(block)
@@ -220,7 +229,6 @@ def steps_after_a_failure(directory, block):
     block = re.sub(r"(?<!\S)\./bootstrap", "bootstrap", block)
     block = re.sub(r"(while|until) .*; do sleep 1; done", ":", block)  # A failed condition is no error.
     block = re.sub(r"(for host in \S+) [^;]*", r"\1", block)  # One host's failure does not concern the next.
-    block = re.sub(r"\$\((sudo )?svipd --password-files\)|</etc/svipd/key", "", block)  # A cluster need not have a password.
     for variant in {re.sub(r"\bif .*?; then", f"if {answer}; then", block) for answer in ("true", "false")}:
         commands = paste(directory, variant)
         for n, command in enumerate(commands):

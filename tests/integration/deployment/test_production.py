@@ -1,21 +1,21 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """From Debian's own redis.conf and sentinel.conf to production, beside an application: with the
-pastes of the README, and with the playbooks."""
+README and the checklist, and with the playbooks."""
 
 import json
 import re
 import shlex
 import shutil
-import subprocess
 
 import pytest
 from automatic import call
 from check_notes import notes
 from netns import eventually
 from playbooks import Ansible, needs_ansible
-from readme_steps import Application, allow_ssh, at_a_terminal, read_pastes
+from procedures import CONF, PREAMBLE, blocks_of, read_section
+from readme_steps import Application, allow_ssh, at_a_terminal, here, read_steps
 from servers import (REDIS_PASSWORD, SENTINEL_PASSWORD, Debian, Protected, built, debians,
-                     needs_systemd, write)
+                     needs_systemd, recipes, write)
 
 pytestmark = [pytest.mark.soak, pytest.mark.root, needs_systemd]
 
@@ -57,37 +57,17 @@ class MonitoringHost(Debian):
         return json.loads(self.sh(f"python3 -c {shlex.quote(fetch)}"))["data"]
 
 
-def test_ten_pastes_lead_to_production(make_cluster, monkeypatch):
-    monkeypatch.setenv("SYSTEMD_NSPAWN_API_VFS_WRITABLE", "network")  # each host's own sysctls
-    c = make_cluster(kind=Protected, start=False, extra=["watcher"])
-    hosts = {name: c.add(StockHost(c, name)) for name in c.nodes}
-    h1, monitor = hosts["h1"], c.add(MonitoringHost(c, "watcher"))
-    monitor.sh("systemctl start prometheus")
-    eventually(lambda: [(v["replicas"], v["sentinels"]) for v in c.views().values()]
-               == [(2, 3)] * 3, c.views, patience=90)
-    allow_ssh(c, {**hosts, "watcher": monitor}, "root")
-    # The hosts have no compiler. This machine has built the package with the same command.
-    write(h1.path("/root/bootstrap"), '#!/bin/sh\n[ "$1" = deb ]\n', mode=0o755)
-    h1.path("/root/build/deb").mkdir(parents=True)
-    shutil.copy(built("deb/svipd_*.deb"), h1.path("/root/build/deb"))
-    install, setup, copy, tune, start, move, backup, watch, reboot, ask = read_pastes()
-
-    def set_up():
-        at_a_terminal(h1, install)
-        at_a_terminal(h1, setup, "Sentinel", "Redis")
-        at_a_terminal(h1, copy)
-        print(at_a_terminal(h1, tune, confirmations=3))
-        at_a_terminal(h1, start)
-    Application(c, "h1").write_while(set_up)
-    assert (c.named(), c.epoch(), c.holders()) == ("h1", 0, {"h1"})
-
-    writer = c.writer(rate=20)
-    at_a_terminal(h1, move)
-    assert c.observer.moves(c.all_vips()[0]) == ["h1", "h2", "h3", "h1"]
-    at_a_terminal(h1, backup)
-    assert h1.sh("grep -l requests backup-*.rdb | xargs stat -c %a") == "600\n"
-    for _ in range(2):
-        at_a_terminal(h1, watch.replace("10.77.0.20", c.address("watcher")))
+def set_up_monitoring(h1: Debian, monitor: MonitoringHost) -> None:
+    """Makes the edits that "Monitoring" describes, and waits until Prometheus sees all hosts."""
+    section = read_section("Monitoring")
+    setting, = recipes("OPERATE.md", "Monitoring", "ini")
+    h1.sh(f"sed '/^vip /i {setting.strip()}' {CONF} >new.conf")
+    at_a_terminal(h1, "svipctl config apply new.conf")
+    shutil.copy(h1.path("/usr/share/doc/svipd/alerts.yml"), monitor.path("/etc/prometheus"))
+    line, key, job = re.search("the line `(.*?)` below `(.*?)`.*?```yaml\n(.*?)```", section, re.S).groups()
+    file = monitor.path("/etc/prometheus/prometheus.yml")
+    file.write_text(file.read_text().replace(f"\n{key}\n", f"\n{key}\n{line}\n") + here(job))
+    at_a_terminal(monitor, re.search("`(promtool .*?)`", section)[1])
 
     def list_health():
         targets = monitor.ask("/api/v1/targets")["activeTargets"]
@@ -95,19 +75,58 @@ def test_ten_pastes_lead_to_production(make_cluster, monkeypatch):
     eventually(lambda: list_health() == ["up"] * 3, list_health, every=1, patience=60)
     assert monitor.ask("/api/v1/rules")["groups"]
 
-    subprocess.run(h1.shell(f"bash -c {shlex.quote(reboot)}"), timeout=900)  # The reboot ends it.
-    eventually(lambda: h1.boots == 2 and c.status("h1"), "h1 is back", every=0.5, patience=180)
-    assert [host.boots for host in hosts.values()] == [2, 2, 2]
-    shown = at_a_terminal(h1, ask)
-    print(shown)
-    assert "work is left on: no host" in shown
+
+def reboot_in_turn(hosts: list[Debian]) -> None:
+    block, = recipes("DEPLOY.md", "Rolling reboots")
+    for host in hosts:
+        host.sh(block.replace("\nreboot", "\nsystemd-run --on-active=1 reboot"), timeout=700)
+        eventually(lambda host=host: host.boots == 2, f"{host.name} is back", every=0.5, patience=180)
+        at_a_terminal(host, "svipctl wait-ready 300")
+
+
+def test_the_readme_and_the_checklist_lead_to_production(make_cluster, monkeypatch):
+    monkeypatch.setenv("SYSTEMD_NSPAWN_API_VFS_WRITABLE", "network")  # each host's own sysctls
+    c = make_cluster(kind=Protected, start=False, extra=["watcher"])
+    hosts = {name: c.add(StockHost(c, name)) for name in c.nodes}
+    h1, h2, h3 = hosts.values()
+    monitor = c.add(MonitoringHost(c, "watcher"))
+    monitor.sh("systemctl start prometheus")
+    eventually(lambda: [(v["replicas"], v["sentinels"]) for v in c.views().values()]
+               == [(2, 3)] * 3, c.views, patience=90)
+    allow_ssh(c, hosts, "root")
+    install, setup, copy, tune, start, wait, handover = read_steps()
+
+    def set_up():
+        for host in h1, h2, h3:
+            shutil.copy(built("deb/svipd_*.deb"), host.path("/root"))
+            at_a_terminal(host, install)
+        at_a_terminal(h1, setup, "Sentinel", "Redis")
+        for command in copy.splitlines():
+            print(at_a_terminal(h1, command))
+        for host in h2, h3, h1:
+            print(at_a_terminal(host, tune, confirmations=1))
+        for host in h1, h2, h3:
+            at_a_terminal(host, start)
+        at_a_terminal(h1, wait)
+    Application(c, "h1").write_while(set_up)
+    assert (c.named(), c.epoch(), c.holders()) == ("h1", 0, {"h1"})
+    writer = c.writer(rate=20)
+    at_a_terminal(h1, handover)
+
+    check, dry_run, move = re.findall("`(svipctl .*?)`", read_section("Checklist for production"))[:3]
+    for host in h1, h2, h3:
+        print(at_a_terminal(host, f"{check}; {dry_run}"))
+    at_a_terminal(h1, f"{wait}\n{PREAMBLE}\n{blocks_of('Take a backup')[0]}", "Redis", "Sentinel")
+    assert h1.sh("grep -l requests backup-*.rdb | xargs stat -c %a") == "600\n"
+    set_up_monitoring(h1, monitor)
+    for name in sorted(c.nodes, key=lambda name: name == c.named()):
+        at_a_terminal(h1, move.replace("10.0.0.12", c.address(name)))
+        assert c.holders() == {name}
+    reboot_in_turn([h1, h2, h3])
     assert [row["name"] for host in hosts.values() for row in notes(host)] == ["appendonly"] * 3
     writer.wait_writing()
     with c.redis(c.named()) as master:
         assert not writer.missing(master)
-
-    hosts["h3"].sh("rm /etc/apt/apt.conf.d/51keep-redis")
-    assert f"work is left on: {c.address('h3')}\r" in at_a_terminal(h1, ask, status=1)
 
 
 @needs_ansible
