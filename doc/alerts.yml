@@ -25,7 +25,7 @@ groups:
           severity: critical
         annotations:
           summary: "No node of {{ or $labels.cluster $labels.job }} can be scraped"
-          description: "If all hosts are off, or svipd runs on none, clients cannot reach Redis."
+          description: "If all hosts are off, or svipd runs on none, clients cannot reach Redis. After a power cut, boot all hosts together, and run on one: svipctl wait-ready 300"
           runbook_url: "RUNBOOK.md#svipdalldown"
       - alert: SvipdTwoHolders
         expr: sum by (job, vip) (svipd_vip_held) > 1
@@ -55,7 +55,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports a problem: {{ $labels.cause }}"
           description: "For the next step, run on that node: svipctl status"
-          runbook_url: "RUNBOOK.md#svipdcause"
+          runbook_url: "RUNBOOK.md#start-here"
       - alert: SvipdDown
         expr: up{job=~"svipd.*"} == 0 unless on (job, instance) (last_over_time(svipd_build_info[1w]) and on (job, node) label_replace(svipd_peer_host_down == 1, "node", "$1", "peer", "(.*)"))
         for: 1m
@@ -72,8 +72,8 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} cannot reach a majority of the Sentinels"
-          description: "It can hold addresses only with the consent of all other nodes. Run on that node: svipctl sentinels"
-          runbook_url: "RUNBOOK.md#svipdnoquorum"
+          description: "It can hold addresses only with the consent of all other nodes. If all nodes raise this alert, no failover is possible. Start the Sentinels that are down, or repair the network. To see which are missing, run on that node: svipctl sentinels"
+          runbook_url: "RUNBOOK.md#too-few-sentinels-answer"
       - alert: SvipdHeldByConsent
         expr: svipd_vip_held_by_consent == 1
         for: 30s
@@ -99,8 +99,8 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} is unable to hold {{ $labels.vip }}"
-          description: "Run on that node: svipctl why {{ $labels.vip }}"
-          runbook_url: "RUNBOOK.md#svipdfault"
+          description: "For example, its interface is down. Run on that node: svipctl why {{ $labels.vip }}. If the master is still there, run: svipctl handover {{ $labels.vip }}"
+          runbook_url: "RUNBOOK.md#start-here"
       - alert: SvipdSentinelDown
         expr: svipd_sentinel_up == 0 unless svipd_sentinel_host_down == 1
         for: 5m
@@ -135,8 +135,8 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} and {{ $labels.peer }} have different configurations"
-          description: "Run on that node: svipctl config diff"
-          runbook_url: "RUNBOOK.md#svipdconfigdiffers"
+          description: "Clients are served, but the nodes may behave differently in a failure. Run on that node: svipctl config diff. Distribute the correct file with: svipctl config apply FILE"
+          runbook_url: "RUNBOOK.md#start-here"
       - alert: SvipdConflict
         expr: increase(svipd_vip_conflicts_total[5m]) > 0
         labels:
@@ -152,8 +152,8 @@ groups:
           severity: warning
         annotations:
           summary: "The addresses of {{ $labels.vip }} have moved {{ $value | humanize }} times in 30 minutes"
-          description: "Run on any node: svipctl --cluster history {{ $labels.vip }}"
-          runbook_url: "RUNBOOK.md#svipdmovesoften"
+          description: "Read the column WHY of: svipctl --cluster history {{ $labels.vip }}. To stop svipd's failovers while you investigate, run: svipctl auto-failover pause. Afterwards run: svipctl auto-failover resume"
+          runbook_url: "RUNBOOK.md#start-here"
       - alert: SvipdWritesLost
         expr: time() - max by (job, vip) (svipd_vip_last_loss_timestamp_seconds) < 3600
         labels:
@@ -186,8 +186,8 @@ groups:
           severity: warning
         annotations:
           summary: "Notify scripts on {{ $labels.instance }}: {{ $labels.result }}"
-          description: "Their output is in svipd's log."
-          runbook_url: "RUNBOOK.md#svipdnotifyfails"
+          description: "The VIP is not affected. For their output, run on that node: journalctl -u svipd"
+          runbook_url: "RUNBOOK.md#start-here"
       - alert: SvipdSlowFence
         expr: svipd_build_info{fence="lifetime"} == 1
         for: 5m
@@ -195,8 +195,8 @@ groups:
           severity: info
         annotations:
           summary: "{{ $labels.instance }} has no nftables: if it crashes, the VIP moves a few seconds later"
-          description: "Run on that node: svipctl check"
-          runbook_url: "RUNBOOK.md#svipdslowfence"
+          description: "To see what the kernel lacks, run on that node: svipctl check"
+          runbook_url: "RUNBOOK.md#start-here"
       - alert: SvipdMaintenance
         expr: svipd_maintenance == 1
         for: 4h
@@ -204,8 +204,8 @@ groups:
           severity: info
         annotations:
           summary: "{{ $labels.instance }} is in maintenance and acquires no addresses"
-          description: "Run on that node: svipctl maintenance off"
-          runbook_url: "RUNBOOK.md#svipdmaintenance"
+          description: "If the work is done, run on that node: svipctl maintenance off"
+          runbook_url: "RUNBOOK.md#start-here"
       - alert: SvipdObserve
         expr: svipd_observe == 1
         for: 4h
@@ -214,4 +214,4 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is in observe mode and acquires no addresses"
           description: "To end the dry run, follow \"The cutover by hand\" in MIGRATE.md"
-          runbook_url: "RUNBOOK.md#svipdobserve"
+          runbook_url: "RUNBOOK.md#start-here"

@@ -172,6 +172,8 @@ def the_rates_and_exceptions_of_the_search_match_the_source() -> Iterator[str]:
 def each_alert_names_the_first_command_of_its_runbook_entry() -> Iterator[str]:
     command = re.compile(r"svipctl((?: --cluster)? [a-z]+)")
     for alert, description in re.findall(r"- alert: (\w+).*?description: ([^\n]+)", read(TOP / "doc/alerts.yml"), re.S):
+        if alert not in headings(PAGES["RUNBOOK.md"]):
+            continue
         entry = " ".join(section("RUNBOOK.md", alert).split())
         named, first = command.search(description), command.search(entry)
         if (named and named[0]) != (first and first[0]):

@@ -67,7 +67,7 @@ tests:
           - exp_labels: { severity: critical, job: svipd }
             exp_annotations:
               summary: "No node of svipd can be scraped"
-              description: "If all hosts are off, or svipd runs on none, clients cannot reach Redis."
+              description: "If all hosts are off, or svipd runs on none, clients cannot reach Redis. After a power cut, boot all hosts together, and run on one: svipctl wait-ready 300"
               runbook_url: "RUNBOOK.md#svipdalldown"
       - alertname: SvipdAllDown
         eval_time: 15m
@@ -87,7 +87,7 @@ tests:
             exp_annotations:
               summary: "h1 reports a problem: redis-password"
               description: "For the next step, run on that node: svipctl status"
-              runbook_url: "RUNBOOK.md#svipdcause"
+              runbook_url: "RUNBOOK.md#start-here"
   - name: a dead host is one alert
     interval: 15s
     input_series:

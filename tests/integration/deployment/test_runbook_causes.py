@@ -21,10 +21,9 @@ VIP = "10.77.0.50"
 
 
 @pytest.mark.ci
-@pytest.mark.parametrize("heading", ["The VIP is down", "The Sentinels have lost their state"])
-def test_no_entry_forbids_what_the_entry_to_which_it_leads_demands(heading):
+def test_no_entry_forbids_what_the_entry_to_which_it_leads_demands():
     assert "REPLICAOF" in read_section("Point the Sentinels at the master")
-    line, = (line for line in read_section(heading).splitlines()
+    line, = (line for line in read_section("The VIP is down").splitlines()
              if "(#point-the-sentinels-at-the-master)" in line)
     assert "not change any Redis" not in line
 

@@ -5,7 +5,8 @@ import re
 
 import netns
 import pytest
-from automatic import break_replication, call, info, mend_replication
+from automatic import break_replication, call, info, mend_replication, priority
+from cluster import SENTINEL_PORT
 from netns import eventually
 from procedures import (SAFE, DefaultUserHost, begin, fill, needs_hosts, on_hosts, read_section,
                         served, whole_again)
@@ -410,4 +411,47 @@ def test_a_former_master_has_the_greatest_offset(make_cluster, product, holder_i
     _, kept = appoint_a_master(c, (h1, best), keys, replicas=[replica])
     assert "forked" in kept
     bring_back(c, hosts, off, best)
+    whole_again(c, hosts, keys)
+
+
+@needs_hosts
+def test_a_blocked_replica_catches_up(make_cluster):
+    c, h1, h2, h3 = begin(make_cluster, "redis", kind=DefaultUserHost)
+    entry = Entry("A replica is blocked")
+    c.writer(rate=20)
+    call(c, "h3", "CONFIG", "SET", "masterauth", "outdated")
+    call(c, "h3", "CLIENT", "KILL", "TYPE", "master")
+    h1.reports("because of max-data-loss")
+    TABLE.quote("`because of max-data-loss`")
+    entry.type(h3, "$R-cli INFO replication", says="link_status:down.*sync_in_progress:0")
+    assert priority(c, "h3") == 0
+    mend_replication(c, "h3", REDIS_PASSWORD)
+    entry.type(h3, "svipctl wait-ready 300")
+    eventually(lambda: priority(c, "h3") == 100, "svipd has restored the priority")
+
+
+@needs_hosts
+def test_a_promotion_by_hand_survives_the_return_of_the_old_master(make_cluster):
+    c, *hosts = begin(make_cluster, "redis", redis=SYNCED, kind=DefaultUserHost)
+    h1, h2, h3 = hosts
+    h1.sh("svipctl handover --to 10.77.0.12 && svipctl wait-ready 300")  # raises the epoch
+    for name in "h1", "h3":
+        call(c, name, "CONFIG", "SET", "replica-priority", "0")
+    h2.switch_off()
+    for name in "h1", "h3":
+        with c.redis(name, SENTINEL_PORT) as sentinel:
+            sentinel.call("SENTINEL", "REMOVE", "mymaster")
+    call(c, "h1", "REPLICAOF", "NO", "ONE")
+    call(c, "h3", "REPLICAOF", c.address("h1"), 6379)
+    for name in "h1", "h3":
+        call(c, name, "CONFIG", "SET", "replica-priority", "100")
+        call(c, name, "CONFIG", "REWRITE")
+        with c.redis(name, SENTINEL_PORT) as sentinel:
+            sentinel.call("SENTINEL", "MONITOR", "mymaster", c.address("h1"), 6379, 2)
+            sentinel.call("SENTINEL", "SET", "mymaster", "auth-pass", REDIS_PASSWORD)
+    assert served(c) == "h1"
+    keys = fill(c, "h1", "since")
+
+    Entry("max-data-loss forbids a failover").quote("(#bring-back-a-host-that-was-off)")
+    bring_back(c, hosts, h2, h1, slowly=True)
     whole_again(c, hosts, keys)

@@ -4,7 +4,7 @@
 from automatic import call
 from cluster import SENTINEL_PORT
 from netns import eventually
-from procedures import SAFE, begin, fill, needs_hosts, served, whole_again
+from procedures import SAFE, DefaultUserHost, begin, fill, needs_hosts, served, whole_again
 from runbook import Entry
 from servers import REDIS_PASSWORD
 
@@ -72,3 +72,20 @@ def test_the_master_takes_writes_again(make_cluster):
     assert served(c, *keys) == "h1"
     h2.sh("systemctl kill -s CONT $R-server")
     whole_again(c, hosts, keys)
+
+
+@needs_hosts
+def test_tune_opens_the_vip_to_clients_that_are_refused(make_cluster):
+    c, *hosts = begin(make_cluster, "redis", kind=DefaultUserHost, auto_failover="off")
+    h1, h2, h3 = hosts
+    entry = Entry("Clients cannot reach the VIP")
+    for name in c.nodes:
+        call(c, name, "CONFIG", "SET", "bind", f"{c.address(name)} 127.0.0.1")
+        call(c, name, "CONFIG", "REWRITE")
+    h2.reports("can't connect to 10.77.0.50")
+    for host in h3, h2, h1:
+        entry.type(host, "svipctl tune", own={"tune": "tune --yes"})
+    assert served(c) == "h1"
+    h1.type("svipctl wait-ready 300")
+    entry.type(h2, "svipctl handover mymaster")
+    assert served(c) != "h1"

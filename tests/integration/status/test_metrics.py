@@ -90,8 +90,11 @@ def test_alerts_find_what_they_are_for():
 def test_every_alert_links_to_its_entry_in_the_runbook():
     rules = (REPO / "doc" / "alerts.yml").read_text().split("- alert: ")[1:]
     links = {rule.split()[0]: re.findall(r'runbook_url: "(.*)"', rule) for rule in rules}
-    entries = re.findall(r"^### (Svipd\w+)$", (REPO / "doc" / "RUNBOOK.md").read_text(), re.M)
-    assert links and links == {name: [f"RUNBOOK.md#{name.lower()}"] for name in entries}
+    headings = re.findall(r"^#+ (.*)", (REPO / "doc" / "RUNBOOK.md").read_text(), re.M)
+    urls = {heading: "RUNBOOK.md#" + heading.lower().replace(" ", "-") for heading in headings}
+    assert links and {heading for heading in headings if heading.startswith("Svipd")} <= set(links)
+    for name, (link,) in links.items():  # An alert whose description has all steps has no entry.
+        assert link == urls[name] if name in urls else link in urls.values(), name
 
 
 @pytest.mark.quick
