@@ -29,8 +29,10 @@ dist_doc_DATA += \
 internalsdir = $(docdir)/internals
 dist_internals_DATA = \
 	%D%/internals/ARCHITECTURE.md \
+	%D%/internals/BENCHMARK.md \
 	%D%/internals/PROOF.md \
-	%D%/internals/PROTOCOL.md
+	%D%/internals/PROTOCOL.md \
+	%D%/internals/RACES.md
 
 # Timelines of RESULTS.md.
 plotsdir = $(docdir)/bench

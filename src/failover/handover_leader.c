@@ -2,6 +2,12 @@
 /*
  * Chooses the best leader for the failover of a live master, once its plan is known. These are only
  * preferences, so they must not make a check fail or wait that the first Sentinel would pass.
+ *
+ * A leader on a third host has a price. A planned handover may wait longer for its moment. It also
+ * depends on that host's disk, because the leader writes sentinel.conf. If the disk stalls, writes
+ * stay paused for up to about 5.5 s. A stall of over 2 s puts the leader into TILT, and the attempt
+ * fails; only a stop or a trigger then asks another Sentinel. If the disk hangs just at the
+ * promotion, writes can be lost.
  */
 #include "handover_in.h"
 

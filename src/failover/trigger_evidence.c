@@ -88,6 +88,9 @@ is_redis_hung(const struct trigger *t, const struct master_view *m)
 /*
  * Updates t->down. Redis counts as down from its first refused connection until it answers ROLE,
  * even with an error.
+ *
+ * A Redis that listens again within 0.1 s of its exit may refuse no connection, and be too busy
+ * with its load to answer. The load then looks like a hang, however long it takes.
  */
 static void
 track_local_redis(struct trigger *t, const struct master_view *m, const struct trigger_facts *f)
@@ -325,6 +328,14 @@ find_fault_start(
 /*
  * Returns the master's last sign of life: its last answer to a Sentinel's ping, but no later than
  * the start of the fault, because a Redis that is loading answers pings too.
+ *
+ * A Sentinel may get an answer from a Redis that has restarted at once. The master then counts as
+ * alive until its exit. Its last sample is from before its final save, so after a save of several
+ * seconds that sample is too old, and no failover is requested.
+ *
+ * A Redis that saves at its shutdown looks like one that hangs. Redis 6.2, or a later one with
+ * shutdown-timeout 0, does not wait for its replicas first. So a write after the last sample may be
+ * only in that snapshot, and the failover loses it, within the bound.
  */
 static svip_ms
 find_last_alive(const struct trigger *t, const struct master_view *m, const struct trigger_facts *f)

@@ -10,6 +10,10 @@ enum {
 	PERIOD_MS = 100,
 	/* A Redis that is loading answers only after every 2 MB of a snapshot. */
 	LIMIT_MS = 2000,
+	/*
+	 * With more loading masters than this, the others are not watched. If their svipd has
+	 * restarted too, no node requests their failover, and clients wait for the load.
+	 */
 	RUNNING_MAX = 64,
 };
 

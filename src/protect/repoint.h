@@ -3,6 +3,9 @@
  * Keeps the local Redis with the master. If it is a master that the Sentinels have replaced, or
  * still follows one, it is pointed at the master that a majority reports. Sentinel does the same,
  * but sends each replica only one REPLICAOF, and then none for failover-timeout.
+ *
+ * Sentinel needs about 10 s to demote the old master. Doing it at once usually saves a full
+ * resynchronisation after a handover.
  */
 #ifndef PROTECT_REPOINT_H
 #define PROTECT_REPOINT_H

@@ -82,6 +82,10 @@ restart_estimate_start(const struct dataset *data)
 /*
  * Returns true if the replica is loading its own files, and has started at about the same time as
  * the master. So one that crashes while it loads is waited for only once.
+ *
+ * When Redis restarts on all hosts at once, a master that is empty has nothing to load, and is back
+ * first. Such a replica may then have the only copy of the data. Writes are paused for only
+ * RESTART_YOUNG_S of the wait, so a failover discards what clients that bypass the VIP write later.
  */
 static bool
 is_loading(const struct restart_check *c, const struct replica *a)
@@ -289,7 +293,14 @@ on_survey(int instance)
 	    is_local ? restart_of(instance) : restart_remote_of(instance));
 }
 
-/* Records and returns whether a local master must wait for a majority of the Sentinels. */
+/*
+ * Records and returns whether a local master must wait for a majority of the Sentinels.
+ *
+ * The comparison needs them, because they list the replicas. If they have failed while this Redis
+ * was the master, the wait is limited, and the node can then get the VIP back by consent. A node
+ * that cannot get consent either, as when its network comes up late after a boot, cannot have the
+ * VIP anyway. It waits until a majority answers or consent becomes possible.
+ */
 static bool
 update_deferral(struct restart_check *c)
 {

@@ -16,7 +16,13 @@ enum { N_SECTIONS = 8, ERRORSTATS_RETRY_MS = 600000 };
 static const char *const names[N_SECTIONS] = { "server", "clients", "memory", "persistence",
 	"stats", "replication", "errorstats", "keyspace" };
 
-/* Redis lists only databases with a key, and needs less than 128 bytes for each. */
+/*
+ * Redis lists only databases with a key, and needs less than 128 bytes for each.
+ *
+ * A section beyond RESP_BYTES_MAX is not read, as with 5,000 databases in use or thousands of error
+ * codes. This line then stands in for Keyspace. Without Errorstats, `status` can miss that Redis
+ * refuses writes, until CONFIG RESETSTAT.
+ */
 static const char least_keyspace[] = "db0:keys=2048\r\n";
 _Static_assert(RESP_BYTES_MAX / 128 == 2048, "the bound above");
 

@@ -337,6 +337,11 @@ report_shared(struct check *c, const struct scan *s, const char *path)
 /*
  * Redis overwrites its command line in the process list, so only the numbers can be compared. An
  * included file that could not be read may load the rest, but that does the same harm.
+ *
+ * The warning is missing after any rewrite of redis.conf, which adds the modules to that file;
+ * check_units.c then looks at the unit. It is also missing if redis.conf cannot be read, as in most
+ * containers. It is false for a module from MODULE LOAD if Redis' statistics do not show that
+ * command: after CONFIG RESETSTAT, or if setup cannot log in to ask for them.
  */
 static void
 report_modules(struct check *c, const struct scan *s, const struct redis_conf_server *server)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The edges of the rules from which the bound follows: doc/SAFETY.md, "Why the loss is bounded". */
+/* The edges of the rules from which the bound follows: PROOF.md, "Why the loss is bounded". */
 #include "scenario.h"
 
 SWEEP_BY(a_cut_just_short_of_auto_failover_after_moves_nothing, 0, 900, 100)

@@ -70,7 +70,7 @@ def test_the_package_from_installation_to_removal(make_cluster, record, system, 
 
     def reboot_all():
         """A replica that goes down first can miss the master's handover. Its svipd starts only afterwards,
-        so it follows the former master for Sentinel's failover-timeout, 180 s here. RARE.md states that limit."""
+        so it follows the former master for Sentinel's failover-timeout, 180 s here. FAILOVER.md states that limit."""
         former_master, = c.holders()
         reboot(*c.nodes)
         since = now()

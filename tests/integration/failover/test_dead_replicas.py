@@ -86,7 +86,7 @@ def test_a_handover_works_among_120_dead_replicas_and_a_reset_ends_the_warning(m
 
 
 def test_3000_dead_replicas_are_reported_and_a_handover_works_after_the_advised_reset(make_cluster):
-    """Each Sentinel can need half a core for reconnecting. RARE.md says that a handover may fail until the reset."""
+    """Each Sentinel can need half a core for reconnecting. RACES.md says that a handover may fail until the reset."""
     c = make_reporting_cluster(make_cluster, 3000)
     reset_sentinels(c, "h1")
     hand_over(c)
