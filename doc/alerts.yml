@@ -63,8 +63,8 @@ groups:
           severity: warning
         annotations:
           summary: "svipd on {{ $labels.instance }} cannot be scraped"
-          description: "The host or svipd is down, or metrics-listen is not set. The node cannot acquire addresses while svipd is down."
-          runbook_url: "RUNBOOK.md#svipddown"
+          description: "The host or svipd is down, or metrics-listen is not set. The node cannot acquire addresses while svipd is down. Run on that node: systemctl status svipd. If svipd does not start, run: svipd -t. If it runs, status 503 means that it hangs. Otherwise check the firewall, and admit only Prometheus."
+          runbook_url: "RUNBOOK.md#start-here"
       - alert: SvipdNoQuorum
         expr: max by (job, instance) (svipd_vip_sentinels_fresh - svipd_vip_majority) < 0
         for: 30s

@@ -18,6 +18,10 @@ hash_replid(const struct replication_info *info)
  * replica's full resynchronisations, but each one needs a new link, loads keys, forgets the
  * previous replication id, and empties the backlog. The start of a backlog moves otherwise only
  * when that is full.
+ *
+ * Redis reports the first rewrite after a resynchronisation just like a routine one, during which
+ * the file is complete. On a busy cluster, a resynchronisation that begins and ends between two
+ * checks can be missed. The file then counts as complete.
  */
 static bool
 may_have_reloaded(const struct durability_watch *w, const struct replication_info *info)
