@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The entries of doc/RUNBOOK.md for a master that runs, but takes no writes from the clients."""
 
+from pathlib import Path
+
+import netns
 from automatic import call
 from cluster import SENTINEL_PORT
 from netns import eventually
@@ -82,6 +85,8 @@ def test_tune_opens_the_vip_to_clients_that_are_refused(make_cluster):
     for name in c.nodes:
         call(c, name, "CONFIG", "SET", "bind", f"{c.address(name)} 127.0.0.1")
         call(c, name, "CONFIG", "REWRITE")
+        with netns.inside(c.hosts[name].ns):  # /proc/sys is read-only in the host's container.
+            Path("/proc/sys/net/ipv4/ip_nonlocal_bind").write_text("1")
     h2.reports("can't connect to 10.77.0.50")
     for host in h3, h2, h1:
         entry.type(host, "svipctl tune", own={"tune": "tune --yes"})
@@ -89,3 +94,17 @@ def test_tune_opens_the_vip_to_clients_that_are_refused(make_cluster):
     h1.type("svipctl wait-ready 300")
     entry.type(h2, "svipctl handover mymaster")
     assert served(c) != "h1"
+
+
+@needs_hosts
+def test_all_hosts_return_after_a_power_cut(make_cluster):
+    c, *hosts = begin(make_cluster, "redis", redis=SAFE)
+    entry = Entry("SvipdAllDown")
+    keys = fill(c, "h1", "before")
+    for host in hosts:
+        host.switch_off()
+    entry.quote("boot all hosts together")
+    for host in hosts:
+        host.switch_on()
+    entry.type(hosts[1], "svipctl wait-ready 300")
+    served(c, *keys)
