@@ -19,6 +19,8 @@ from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, UID, Protected, Server, n
 
 PAGES = {name: unwrap_prose((REPO / "doc" / name).read_text())
          for name in ("RUNBOOK.md", "OPERATE.md", "MIGRATE.md")}
+# An alert without an entry in the runbook has its commands in its description.
+ALERTS = (REPO / "doc/alerts.yml").read_text().replace("{{ $labels.vip }}", "mymaster")
 CONF = "/etc/svipd/svipd.conf"
 
 
@@ -118,7 +120,7 @@ class Host(Server):
     def type(self, command, says="", status=0, password=REDIS_PASSWORD, sentinel_password=SENTINEL_PASSWORD, own=None, variables=""):
         """Types a command of the manual, which must not end the shell. `own` has the replacements for its addresses and placeholders.
         `variables` has the assignments that the manual asks for beforehand. The passwords answer the prompts of the preamble."""
-        assert any(" ".join(command.split()) in " ".join(page.split()) for page in PAGES.values()), command
+        assert any(" ".join(command.split()) in " ".join(page.split()) for page in (*PAGES.values(), ALERTS)), command
         for theirs, ours in (own or {}).items():
             command = command.replace(theirs, ours)
         answers = shlex.quote(f"{password}\n{sentinel_password}")
