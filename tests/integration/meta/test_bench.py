@@ -107,7 +107,7 @@ def test_the_manual_states_what_a_crash_and_the_recommended_settings_cost(event,
 
 def test_the_recommended_hosts_have_each_setting_of_redis_that_the_manual_recommends():
     page = (REPO / "doc/OPERATE.md").read_text()
-    table = page.partition("## Recommended settings")[2].partition("| sentinel.conf")[0]
+    table = "\n".join(re.findall(r"^\| redis.conf.*?(?=^\| sentinel.conf)", page, re.S | re.M))
     cells = " ".join(line.split("|")[2] for line in table.splitlines() if line.startswith("|"))
     defaults = {"repl-diskless-sync yes", "repl-diskless-sync-delay 5"}
     recommended = set(re.findall(r"`([a-z-]+ \w+)`", cells)) - defaults
