@@ -108,9 +108,7 @@ config_export(const struct given *g)
 	add_file(export, set->file);
 	add_secrets(export, set);
 	settings_free(set);
-	if (json_dumpf(export, stdout, JSON_INDENT(1)) == -1)
-		generate_fail(OUTPUT, strerror(errno));
-	putchar('\n');
+	export_format_write(export);
 	json_decref(export);
 	return DONE;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Builds and parses an export. Must touch no file but stdin, and never print a file's content. */
+/* Builds and parses an export. Must touch no file but stdin and stdout, and never print a file's content. */
 #include "export_format.h"
 
 #include <errno.h>
@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "generate_in.h"
+#include "svipctl/field.h"
 #include "util/charset.h"
 #include "util/text.h"
 
@@ -62,6 +63,31 @@ export_format_add_file(json_t *export, const char *path, const char *content, si
 	free(text);
 }
 
+/* Returns the checksum that the files should have (text_of()). */
+static const char *
+compute_checksum(const json_t *export)
+{
+	char *text = json_dumps(json_object_get(export, "files"), JSON_COMPACT | JSON_SORT_KEYS);
+	unsigned char hash[crypto_generichash_BYTES];
+	char hex[2 * sizeof(hash) + 1];
+
+	if (text == NULL || sodium_init() == -1)
+		generate_fail("the checksum", "can't be computed");
+	crypto_generichash(hash, sizeof(hash), (const unsigned char *)text, strlen(text), NULL, 0);
+	sodium_memzero(text, strlen(text));
+	free(text);
+	return text_of("%s", sodium_bin2hex(hex, sizeof(hex), hash, sizeof(hash)));
+}
+
+void
+export_format_write(json_t *export)
+{
+	if (json_object_set_new(export, "checksum", json_string(compute_checksum(export))) == -1 ||
+	    json_dumpf(export, stdout, JSON_INDENT(1)) == -1)
+		generate_fail("standard output", strerror(errno));
+	putchar('\n');
+}
+
 /* Returns the input with a NUL after it, and without a byte-order mark. */
 static char *
 read_input(void)
@@ -108,6 +134,9 @@ export_format_read(void)
 	if (export_format_get_directory(export) == NULL ||
 	    !json_is_object(json_object_get(export, "files")))
 		export_format_refuse(INPUT, "lacks the directory or the files: " EXPORT_AGAIN);
+	if (!field_is(export, "checksum", compute_checksum(export)))
+		export_format_refuse(
+		    INPUT, "is damaged, because its checksum is wrong: " EXPORT_AGAIN);
 	return export;
 }
 

@@ -2,6 +2,7 @@
 """svipctl config export and config import, between two directories that stand for two hosts."""
 
 import base64
+import hashlib
 import json
 import os
 import pty
@@ -63,6 +64,15 @@ class Host:
         assert done.returncode == 0, done
         return done.stdout
 
+    def build_export(self, **changes: object) -> bytes:
+        """Writes version 1 of the format. `changes` replace encoded files, and None removes one."""
+        files = {path.name: encode(path.read_bytes()) for path in self.dir.iterdir()} | changes
+        files = {f"{self.named}/{name}": text for name, text in files.items() if text is not None}
+        compact = json.dumps(files, sort_keys=True, separators=(",", ":"))
+        checksum = hashlib.blake2b(compact.encode(), digest_size=32).hexdigest()
+        return json.dumps({"svipd-export": 1, "directory": str(self.named), "files": files,
+                           "checksum": checksum}).encode()
+
     def list_files(self) -> dict[str, tuple]:
         """Returns what any write would change."""
         return {str(path.relative_to(self.root)): (path.lstat().st_ino, path.lstat().st_ctime_ns)
@@ -109,10 +119,8 @@ def test_an_import_writes_the_named_files_for_the_user_and_can_be_repeated(hosts
 
 def test_version_1_of_the_format_stays_readable(hosts):
     first, second = hosts
-    files = {str(first.named / path.name): encode(path.read_bytes()) for path in first.dir.iterdir()}
-    export = {"svipd-export": 1, "directory": str(first.named), "files": files}
-    assert json.loads(first.export()) == export
-    assert second.run("import", json.dumps(export).encode()).returncode == 0
+    assert json.loads(first.export()) == json.loads(first.build_export())
+    assert second.run("import", first.build_export()).returncode == 0
 
 
 def test_neither_command_uses_a_terminal(hosts):
@@ -156,10 +164,20 @@ def test_input_that_is_no_export_is_refused(hosts):
     for data in ((first.dir / "svipd.conf").read_bytes(), KEY.encode(), b"{}", b"[1]", export * 2,
                  b"Welcome\n" + export, export.decode().encode("utf-16"), b"\x1f\x8b\0\0"):
         second.assert_refuses(data, "is not an export")
+    assert first.run("import", b"", after="FILE").stderr == b"usage: svipctl config import <FILE\n"
     second.assert_refuses(export + b" " * (4 << 20), "is too large")
     for field, value, words in [("svipd-export", 2, "version 2"), ("files", [], "lacks"),
                                 ("directory", None, "lacks"), ("directory", "/srv", "--dir /srv")]:
         second.assert_refuses(json.dumps({**json.loads(export), field: value}).encode(), words)
+
+
+def test_an_export_that_has_been_changed_is_refused(hosts):
+    first, second = hosts
+    password = encode(PASSWORD).encode()
+    second.assert_refuses(first.export().replace(password, password.lower()), "checksum is wrong")
+    export = json.loads(first.export())
+    del export["files"][f"{first.named}/redis.password"]
+    second.assert_refuses(json.dumps(export).encode(), "checksum is wrong")
 
 
 def test_an_export_with_a_wrong_file_is_refused(hosts):
@@ -171,10 +189,7 @@ def test_an_export_with_a_wrong_file_is_refused(hosts):
             ("redis.password", encode(b"x" * 1024), "too large"),
             ("svipd.conf", encode(b"colour = red\n"), "unknown key"),
             ("../outside", encode(b"x"), "names no such"), ("other", encode(b"x"), "names no such")]:
-        export = json.loads(first.export())
-        export["files"][f"{first.named}/{name}"] = content
-        export["files"] = {path: text for path, text in export["files"].items() if text is not None}
-        second.assert_refuses(json.dumps(export).encode(), words)
+        second.assert_refuses(first.build_export(**{name: content}), words)
 
 
 def test_a_host_of_another_cluster_keeps_its_files(hosts):
@@ -227,9 +242,7 @@ def test_an_import_names_each_file_that_the_host_lacks(hosts):
         notify = "{}"
         sentinel-password-file = "{}"
         """.format(*needed))
-    files = {str(first.named / path.name): encode(path.read_bytes()) for path in first.dir.iterdir()}
-    export = {"svipd-export": 1, "directory": str(first.named), "files": files}
-    done = second.run("import", json.dumps(export).encode())
+    done = second.run("import", first.build_export())
     assert done.returncode == 3 and (second.dir / "svipd.conf").exists()
     assert [path for path in needed if f'"{path}"' not in done.stderr.decode()] == []
 
