@@ -20,6 +20,8 @@ MARKDOWN = [TOP / "README.md", TOP / "NEWS.md", TOP / "HACKING.md", TOP / "tests
 # All pages, by the names with which a text refers to them.
 PAGES = {page.name: page for page in MARKDOWN} | {f"{page.stem}({page.suffix[1:]})": page for page in TOP.glob("doc/*.[58]")}
 
+WORDS_MAX = 74000  # of the operator's manual, as wc -w counts them
+
 # Each table of codes: its page, its heading, the source files, and the pattern of a code in those files.
 CODES = [
     ("SCRIPTING.md", "Reason codes", "state_names.c", r'\[WHY_\w+\] = "([a-z-]+)"'),
@@ -132,6 +134,13 @@ def every_page_is_installed_and_linked_from_the_readme() -> Iterator[str]:
     yield from missing("README.md", find(r"\]\(doc/([\w.]+)", read(TOP / "README.md")), {page for page in pages if "/" not in page})
 
 
+def the_operators_manual_is_short_enough() -> Iterator[str]:
+    pages = [TOP / "README.md", *(page for page in PAGES.values() if page.parent == TOP / "doc")]
+    words = sum(len(read(page).split()) for page in pages)
+    if words > WORDS_MAX:
+        yield f"README.md and doc/ have {words} words, more than {WORDS_MAX}: delete what stands elsewhere, or what only a developer needs"
+
+
 def the_lists_of_keys_match_the_source() -> Iterator[str]:
     page = read(PAGES["svipd.conf(5)"])
     rows = re.findall(r'^\t\{ "([a-z-]+)", (.*?)\},$', source("conf_keys.c"), re.M | re.S)
@@ -189,7 +198,7 @@ def acl_rules_in_advice_are_quoted() -> Iterator[str]:
 
 def main() -> int:
     checks = (links_lead_to_files_and_headings, sections_that_are_cited_by_name_exist, procedures_that_advice_names_exist,
-              every_page_is_installed_and_linked_from_the_readme,
+              every_page_is_installed_and_linked_from_the_readme, the_operators_manual_is_short_enough,
               the_lists_of_keys_match_the_source, the_tables_of_codes_match_the_source, the_table_of_metrics_matches_the_source,
               the_fields_and_steps_of_the_status_are_listed, the_rates_and_exceptions_of_the_search_match_the_source,
               each_alert_names_the_first_command_of_its_runbook_entry, acl_rules_in_advice_are_quoted)
