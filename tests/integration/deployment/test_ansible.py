@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The playbooks of etc/ansible, run as doc/DEPLOY.md says, on Debian hosts whose Redis and Sentinel have passwords."""
 
-import json
 import hashlib
+import json
 import re
 import secrets
 import shutil
@@ -11,7 +11,7 @@ import netns
 import pytest
 from automatic import assert_nothing_lost
 from cluster import SENTINEL_PORT
-from netns import now
+from netns import eventually, now
 from outages import FailoverWatch
 from playbooks import Ansible, needs_ansible
 from servers import built, debians, needs_systemd, write
