@@ -9,6 +9,7 @@
 #include <poll.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "util/text.h"
 
@@ -85,7 +86,7 @@ accept_verdict(const struct aof *a, const char *why, const char *next)
 	return why == NULL;
 }
 
-/* ---- whether a first file may be written ---- */
+/* ---- whether the file is safe ---- */
 
 static const char *
 check_synchronised(const struct aof *a, const char **next)
@@ -167,14 +168,38 @@ check_first_file(const struct aof *a, const char **next)
 	return why ?: check_directories(a, next) ?: tune_room_check_memory(a->server, next);
 }
 
+static bool
+is_rewriting(const struct aof *a)
+{
+	redisReply *info = conn_command(&a->server->conn, "INFO persistence");
+	bool writes = tune_info_number(info, "aof_rewrite_in_progress") == 1 ||
+	              tune_info_number(info, "aof_rewrite_scheduled") == 1;
+
+	freeReplyObject(info);
+	return writes;
+}
+
+/* Redis does not notice if its file is deleted, or stays behind after CONFIG SET dir. */
+static const char *
+check_file_is_present(const struct aof *a, const char **next)
+{
+	if (is_rewriting(a) || access(a->files.index, F_OK) == 0)
+		return NULL;
+	*next =
+	    text_of("do not restart it. Have it write a new file: «%s BGREWRITEAOF»; " TUNE_AGAIN,
+	        tune_server_cli(a->tune, a->server));
+	return text_of(
+	    "%s is missing, so a start with appendonly yes would find no data", a->files.index);
+}
+
 static const char *
 find_obstacle(const struct aof *a, const char **next)
 {
 	const char *why = tune_start_check_location(a->server, next) ?:
 	    tune_start_check_loading(a->server, next) ?: check_name_is_free(a, next);
 
-	if (why == NULL && !a->runs)
-		why = check_first_file(a, next);
+	if (why == NULL)
+		why = a->runs ? check_file_is_present(a, next) : check_first_file(a, next);
 	return why ?: tune_room_check_disk(a->tune, a->server, next);
 }
 
@@ -355,17 +380,6 @@ is_wanted(const struct aof *a)
 	    "wait until all are connected to the master; " TUNE_AGAIN ". Or add --append-only");
 }
 
-static bool
-is_rewriting(const struct aof *a)
-{
-	redisReply *info = conn_command(&a->server->conn, "INFO persistence");
-	bool writes = tune_info_number(info, "aof_rewrite_in_progress") == 1 ||
-	              tune_info_number(info, "aof_rewrite_scheduled") == 1;
-
-	freeReplyObject(info);
-	return writes;
-}
-
 /* For a Redis whose next start would ignore its snapshot. Returns why that would find no data. */
 static const char *
 check_start_finds_data(const struct aof *a, const char **next)
@@ -378,7 +392,7 @@ check_start_finds_data(const struct aof *a, const char **next)
 	*next = "do not restart it. Wait, or see its log; " TUNE_AGAIN;
 	if (!tune_start_has_files(&a->files) && is_rewriting(a))
 		return "its first append-only file is not complete, so it would restart empty";
-	return tune_start_check_location(a->server, next);
+	return tune_start_check_location(a->server, next) ?: check_file_is_present(a, next);
 }
 
 /* Returns true if a start would load the present data. Otherwise it records why not. */

@@ -174,6 +174,27 @@ def test_a_redis_that_would_restart_empty_is_never_called_tuned(make_cluster):
     assert call(c, "h1", "GET", "k") == "kept"
 
 
+@pytest.mark.parametrize("is_saved", [False, True])
+def test_a_file_that_is_on_but_gone_is_reported_and_the_advice_restores_it(make_cluster, is_saved):
+    c = start_servers(make_cluster, hosts=1)
+    template = conf(c, "h1").read_text()
+    call(c, "h1", "SET", "k", "kept")
+    assert tune(c, "h1", OPTION)["tuned"]
+    if not is_saved:
+        conf(c, "h1").write_text(template)
+    for path in list(conf(c, "h1").parent.rglob("appendonly.aof*")):
+        path.unlink()
+    if is_saved:
+        assert "is missing" in list_left(tune(c, "h1"))["appendonly"]
+    left, = tune(c, "h1", OPTION)["left"]
+    assert "is missing" in left["detail"] and (read_saved_value(c) == "yes") == is_saved
+    subprocess.run(isolate(c, "h1", left["remedy_commands"][0]), check=True)
+    eventually(lambda: "aof_rewrite_in_progress:0" in call(c, "h1", "INFO"), "the file is complete")
+    assert tune(c, "h1", OPTION)["tuned"]
+    restart(c, "h1")
+    assert call(c, "h1", "GET", "k") == "kept"
+
+
 @pytest.mark.quick
 def test_a_replica_that_has_not_synchronised_gets_no_file(make_cluster):
     c = start_servers(make_cluster, hosts=1)
