@@ -407,11 +407,11 @@ check_saved_file(const struct aof *a)
 	return accept_verdict(a, why, next) && would_last(a);
 }
 
-/* The option also asks whether a file that is on already can go on growing. */
+/* The option also asks whether a file that is on already is safe. */
 static void
-check_room_left(const struct aof *a)
+check_present_file(const struct aof *a)
 {
-	const char *next, *why = tune_room_check_disk(a->tune, a->server, &next);
+	const char *next, *why = find_obstacle(a, &next);
 
 	(void)accept_verdict(a, why, next);
 }
@@ -446,7 +446,7 @@ tune_aof(struct tune *t, struct tune_server *s)
 		if (!has_file)
 			return; /* what is left says what a restart would lose */
 		if (t->given->append_only && has_files_in_reach(&a))
-			check_room_left(&a);
+			check_present_file(&a);
 	}
 	if (has_file)
 		tune_need_line(t, s, NAME, "yes");

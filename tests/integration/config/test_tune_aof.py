@@ -195,6 +195,14 @@ def test_a_file_that_is_on_but_gone_is_reported_and_the_advice_restores_it(make_
     assert call(c, "h1", "GET", "k") == "kept"
 
 
+@pytest.mark.parametrize("line, words", [('rename-command pexpireat ""', "pexpireat"),
+                                         ("auto-aof-rewrite-percentage 0", "until the disk is full")])
+def test_the_option_checks_a_file_that_is_on_already_like_a_new_one(make_cluster, line, words):
+    c = start_servers(make_cluster, hosts=1, redis=f"appendonly yes\n{line}\n")
+    assert words in list_left(tune(c, "h1", OPTION, "--dry-run"))["appendonly"]
+    assert tune(c, "h1")["tuned"] and has_file(c, "h1")
+
+
 @pytest.mark.quick
 def test_a_replica_that_has_not_synchronised_gets_no_file(make_cluster):
     c = start_servers(make_cluster, hosts=1)
