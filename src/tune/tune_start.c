@@ -213,6 +213,24 @@ allows_everything(const char *rule)
 	return commands && keys;
 }
 
+/* A failover saves the running rule. It is unknown if the login may not list the users. */
+static bool
+runs_with_restricted_default_user(struct tune_server *s)
+{
+	static const char begin[] = "user default ";
+	redisReply *users = conn_command(&s->conn, "ACL LIST");
+	bool is_restricted = false;
+
+	for (size_t i = 0; users != NULL && i < users->elements; i++) {
+		const char *line = users->element[i]->str ?: "";
+
+		if (strncmp(line, begin, strlen(begin)) == 0)
+			is_restricted = !allows_everything(line + strlen(begin));
+	}
+	freeReplyObject(users);
+	return is_restricted;
+}
+
 /* Redis 7.0 and Valkey replay the file's transactions with the default user's permissions. */
 static const char *
 check_default_user(struct tune_server *s, const char **next)
@@ -230,9 +248,12 @@ check_default_user(struct tune_server *s, const char **next)
 	*next =
 	    "correct that as described under \"Turn on the append-only file\" in OPERATE.md; " TUNE_AGAIN;
 	why = why ?: redis_conf_find(path, "user default", NULL, &rule);
-	if (why == NULL && rule.is_found && !allows_everything(rule.value))
+	if (why != NULL)
+		return why;
+	if ((rule.is_found && !allows_everything(rule.value)) ||
+	    runs_with_restricted_default_user(s))
 		return "the user default lacks permissions, so Redis could drop transactions when it loads the file";
-	return why;
+	return NULL;
 }
 
 /* ---- the checks ---- */

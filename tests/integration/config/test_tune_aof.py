@@ -203,6 +203,15 @@ def test_the_option_checks_a_file_that_is_on_already_like_a_new_one(make_cluster
     assert tune(c, "h1")["tuned"] and has_file(c, "h1")
 
 
+def test_a_default_user_that_is_restricted_but_not_yet_saved_keeps_the_file_off(make_cluster):
+    """The next failover would save the rule."""
+    c = start_servers(make_cluster, hosts=1)
+    call(c, "h1", "ACL", "SETUSER", "default", "-@write")
+    assert "user default" in find_refusal(c, "h1")
+    call(c, "h1", "ACL", "SETUSER", "default", "+@all")
+    assert tune(c, "h1", OPTION)["tuned"]
+
+
 @pytest.mark.quick
 def test_a_replica_that_has_not_synchronised_gets_no_file(make_cluster):
     c = start_servers(make_cluster, hosts=1)
