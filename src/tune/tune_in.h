@@ -144,7 +144,7 @@ const char *tune_server_set(struct tune_server *, const char *name, const char *
 bool tune_server_may_set(struct tune *, struct tune_server *, const char *name);
 /* Opens a file with the permissions of Redis' user, and closes it. Returns 0 or an errno. */
 int tune_server_try_open(const struct tune_server *, const char *path, int flags);
-/* Tests whether that user could make a file in this directory. Returns 0 or an errno. */
+/* Tests whether Redis could make a file in this directory. Returns 0 or an errno. */
 int tune_server_try_making_file(const struct tune_server *, const char *directory);
 /* Appends lines to its redis.conf, with those permissions. */
 const char *tune_server_append(const struct tune_server *, const char *lines);

@@ -121,7 +121,7 @@ tune_save_check_rewriting(struct tune *t, const struct tune_server *s)
 	const char *directory = dirname(strcpy(path, s->file));
 	int error = tune_server_try_making_file(s, directory);
 
-	if (is_read_only_for_redis(s, s->file) || is_read_only_for_redis(s, directory))
+	if (is_read_only_for_redis(s, s->file))
 		error = EROFS;
 	if (error != 0)
 		tune_leave(t, s->name, "CONFIG REWRITE",

@@ -173,7 +173,8 @@ tune_server_try_open(const struct tune_server *s, const char *path, int flags)
 int
 tune_server_try_making_file(const struct tune_server *s, const char *directory)
 {
-	int error = tune_server_try_open(s, directory, O_TMPFILE | O_WRONLY);
+	const char *as_redis_sees_it = text_of("/proc/%d/root%s", (int)s->pid, directory);
+	int error = tune_server_try_open(s, as_redis_sees_it, O_TMPFILE | O_WRONLY);
 
 	return error == EOPNOTSUPP ? 0 : error;
 }

@@ -221,6 +221,18 @@ def test_a_replica_that_has_not_synchronised_gets_no_file(make_cluster):
 
 # ---- room, and other servers ----
 
+def test_a_directory_that_is_read_only_for_redis_alone_keeps_the_file_off(make_cluster):
+    """Debian's unit has this effect on a `dir` outside /var/lib/redis."""
+    c = start_servers(make_cluster, hosts=1)
+    (data := c.dir / "data").mkdir()
+    c.kill_redis("h1")
+    append(conf(c, "h1"), f"dir {data}\n")
+    protect = 'mount -o bind,ro "$0" "$0" && exec "$@"'
+    c.start_redis("h1", before=["unshare", "--mount", "sh", "-c", protect, str(data)])
+    wait_loaded(c, "h1")
+    assert "Read-only" in find_refusal(c, "h1")
+
+
 def test_the_file_needs_memory_and_room_beside_the_other_masters(make_cluster):
     """An empty Redis needs about 100 MB."""
     c = start_servers(make_cluster, hosts=1, instances=TWO_MASTERS)
