@@ -6,6 +6,7 @@
 #include "tune_in.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
@@ -16,6 +17,7 @@ enum {
 	MARGIN_MB = 32, /* for the writes that arrive before Redis notices that a rewrite is due */
 };
 
+#define LARGEST_FILE (1LL << 50) /* more than any disk has, but sums of it do not overflow */
 #define MAKE_ROOM "make room; " TUNE_AGAIN
 
 /* ---- the disk ---- */
@@ -28,7 +30,7 @@ predict_largest_file(struct tune_server *s, long long data)
 	    data + data / 100 * tune_server_get_number(s, "auto-aof-rewrite-percentage");
 	long long least = tune_server_get_number(s, "auto-aof-rewrite-min-size");
 
-	return grown > least ? grown : least;
+	return MIN(MAX(grown, least), LARGEST_FILE);
 }
 
 /*

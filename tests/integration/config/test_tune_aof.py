@@ -148,7 +148,8 @@ def test_the_file_stays_off_if_the_next_start_could_not_use_it(make_cluster):
 @pytest.mark.parametrize("line, words", [("auto-aof-rewrite-percentage 0", "until the disk is full"),
                                          ("aof-load-truncated no", "refuse to start"),
                                          ("aof-use-rdb-preamble no", "many times as large"),
-                                         ("auto-aof-rewrite-min-size 9000000gb", "the disk has")])
+                                         ("auto-aof-rewrite-min-size 9000000gb", "the disk has"),
+                                         (f"auto-aof-rewrite-min-size {2 ** 63 - 1}", "the disk has")])
 def test_a_setting_that_had_no_effect_so_far_keeps_the_file_off(make_cluster, line, words):
     c = start_servers(make_cluster, hosts=1, redis=f"{line}\n")
     assert words in find_refusal(c, "h1")
