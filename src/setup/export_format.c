@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Builds and parses an export. Must touch no file but stdin and stdout, and never print a file's content. */
+/*
+ * Builds and parses an export. Must touch no file but stdin and stdout, and never quote a file's
+ * content in a message.
+ */
 #include "export_format.h"
 
 #include <errno.h>
