@@ -16,13 +16,6 @@
 
 #include "generate_in.h"
 
-/* Where svipd looks without -f. */
-#define DEFAULT_DIRECTORY "/etc/svipd"
-/* Where the init scripts look. The build sets it, as it depends on the options of ./configure. */
-#ifndef SERVICE_DIRECTORY
-#define SERVICE_DIRECTORY DEFAULT_DIRECTORY
-#endif
-
 /* The user as which the service runs. */
 #define SETUP_USER "svipd"
 

@@ -7,6 +7,13 @@
 
 #include "show.h"
 
+/* Where svipd looks without -f. */
+#define DEFAULT_DIRECTORY "/etc/svipd"
+/* Where the init scripts look. The build sets it, as it depends on the options of ./configure. */
+#ifndef SERVICE_DIRECTORY
+#define SERVICE_DIRECTORY DEFAULT_DIRECTORY
+#endif
+
 enum { ABSENT_MAX = 7, GIVEN_VIPS_MAX = 2 * SVIP_INSTANCES_MAX };
 
 /* What the command line says. */
