@@ -92,8 +92,6 @@ is_choice_blind(const struct schedule *s, const struct blackout_result *r)
 static enum exception
 excuse_loss(const struct schedule *s, const struct blackout_result *r)
 {
-	if (r->served_alone && !r->was_blocked)
-		return SENTINELS_CHOICE;
 	if (r->served_alone)
 		return r->had_unblockable ? UNBLOCKABLE : NO_EXCEPTION;
 	if (r->server != r->last_master && r->lost == r->lacks[r->server] && is_choice_blind(s, r))
