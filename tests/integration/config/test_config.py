@@ -219,7 +219,7 @@ def test_bad_usage_ends_with_2():
     for args in (["--nonsense"], ["-l", "loud"], ["surplus"]):
         assert subprocess.run([program("svipd"), *args], capture_output=True, timeout=10).returncode == 2, args
     second = subprocess.run([program("svipctl"), "config"], capture_output=True, text=True, timeout=10)
-    assert second.returncode == 2 and "usage: svipctl config diff|generate|apply|rollback" in second.stderr, second
+    assert second.returncode == 2 and "usage: svipctl config diff|generate|export|import|apply|rollback" in second.stderr, second
     for args in (["-V"], ["-h"], ["--version"], ["--help"]):
         assert subprocess.run([program("svipd"), *args], capture_output=True, timeout=10).returncode == 0, args
 
