@@ -307,7 +307,8 @@ def test_every_key_is_still_there(old, tmp_path):
         report = subprocess.run([program("svipd", release), "-t", "-f", str(file)], text=True, capture_output=True)
         return set(re.findall(r"^\S+?:(\d+): (?!warning|note)([a-z-]+): (unknown)?", report.stdout + report.stderr, re.M))
     assert len(faults(old)) > 2, "it is looked at as a whole: files and users aren't there"
-    assert faults(None) - faults(old) == set()
+    # The sample's certificate and its key are missing, too. The release stops at the first TLS file.
+    assert {fault[1:] for fault in faults(None) - faults(old)} == {("cert-file", ""), ("key-file", "")}
 
     def keys(tree):
         return set(re.findall(r"^\.It Ic ([a-z-]+) No =", (tree / "doc" / "svipd.conf.5").read_text(), re.M))
