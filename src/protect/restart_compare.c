@@ -336,9 +336,14 @@ restart_compare_with_replicas(struct restart_check *c)
 	if (loading != NULL)
 		await_load(c, loading);
 
-	/* 2. No replica can copy an emptied master meanwhile, so there is time to rank them. */
-	if (best != NULL && restart_is_emptied(c) && may_lack_pasts(best))
+	/*
+	 * 2. No replica can copy an emptied master meanwhile, so there is time to rank them. The
+	 * blocks may end by then, if the master turns out to persist nothing.
+	 */
+	if (best != NULL && restart_is_emptied(c) && may_lack_pasts(best)) {
+		restart_status_of(c)->data.has_blocked = true;
 		return;
+	}
 
 	/* 3. Otherwise one replica with more data replaces the master. */
 	if (best != NULL && (loading == NULL || !restart_may_be_named(c))) {

@@ -98,7 +98,7 @@ restart_distrust(struct restart_check *c, const struct replica *replica)
 	c->replica_keys = replica->data.keys;
 	c->tilted = c->written = false;
 	restart_status_of(c)->data.ahead = replica->data.at.replid;
-	restart_status_of(c)->data.has_blocked =
+	restart_status_of(c)->data.has_blocked |=
 	    replica->data.priority_0 || replica->data.priority_1;
 	restart_enter(c, RESTART_STALE);
 	restart_drop_replicas(c);

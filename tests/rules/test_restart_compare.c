@@ -68,7 +68,7 @@ TABLE(restart_compare_with_replicas, restart_start_comparing,
 	    answer->data.loading = slot_of(0)->restart.data.was_empty = true,
 	    result == RESTART_TRUSTED && !fixture.effects.logged);
 	ROW(2, "svipd has just started, and the replica is blocked", start_beside_blocked_replica(),
-	    result == RESTART_COMPARING);
+	    result == RESTART_COMPARING && slot_of(0)->restart.data.has_blocked);
 	ROW(2, "svipd has heard its peers",
 	    (start_beside_blocked_replica(), context_get()->core.started = 0),
 	    result == RESTART_STALE);
