@@ -55,10 +55,17 @@ has_peer_with(int instance, unsigned flags, unsigned without)
 	return false;
 }
 
-bool
-doubt_watch_is_offered(int instance)
+static bool
+is_doubt_offered(int instance)
 {
 	return has_peer_with(instance, TARGET_LOSS_DOUBT, 0);
+}
+
+bool
+doubt_watch_peer_waits(int instance)
+{
+	return is_doubt_offered(instance) ||
+	       has_peer_with(instance, TARGET_LOSS_BEYOND, TARGET_LOSS_EMPTY);
 }
 
 /* ---- the local Redis ---- */
@@ -125,7 +132,7 @@ doubt_watch_sample(int instance, const struct replication_info *info,
 		.data = &sample_of(instance)->data,
 		.follows_other = follows_other_node(info, &m),
 		.within = within,
-		.peer_doubts = !w->doubt.had_contact && doubt_watch_is_offered(instance),
+		.peer_doubts = !w->doubt.had_contact && is_doubt_offered(instance),
 		.is_guarded = w->syncs_diskless && w->delays_sync && !has_own_user(instance) };
 
 	doubt_judge(&w->doubt, &f);

@@ -32,8 +32,8 @@ void doubt_watch_resume(int instance, const struct doubt_note *);
 /* Ends the doubt without a proof, because the limit is off. */
 void doubt_watch_clear(int instance);
 
-/* Returns true if some peer reports a doubt. */
-bool doubt_watch_is_offered(int instance);
+/* Returns true if some peer has a doubt, or holds back a copy that lacks too many writes. */
+bool doubt_watch_peer_waits(int instance);
 
 /*
  * Judges a new sample_of(). `own` is what the peers are told of it, and `within` is as in struct

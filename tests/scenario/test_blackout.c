@@ -188,6 +188,33 @@ STORY(a_crashed_host_waits_for_the_master_together_with_a_stopped_one)
 	CHECK(world->redis[B].priority == 100 && state_file(B, ".stale") == NULL);
 }
 
+static void
+aof_except_on_c(void)
+{
+	aof_everywhere();
+	persist(C, EMPTY);
+}
+
+/* C boots empty, and its own settings do not show that the master persists its data. */
+STORY(a_host_that_persists_nothing_waits_beside_a_replica_that_a_lag_has_blocked)
+{
+	start(.before = aof_except_on_c);
+	lock_out(B, true);
+	run(25000);
+	for (int h = A; h <= C; h++)
+		power_off(h);
+	lock_out(B, false);
+	wipe_disk(C);
+	mark();
+	boot_standbys();
+	run(90000);
+	never(PROMOTION);
+	power_on(A, AOF);
+	run(40000);
+	CHECK(holder() == A && missing_writes(B) == 0);
+	BETWEEN(lost_writes(), 0, 5);
+}
+
 static const char *
 make_acl_settings(void)
 {
