@@ -170,6 +170,13 @@ is_staged(const struct import *import, const char *name)
 	return false;
 }
 
+static void
+discard_content(char *content, size_t size)
+{
+	sodium_memzero(content, size);
+	free(content);
+}
+
 /* Adds a file to those that will be written, if that is needed. Takes over `content`. */
 static void
 plan_file(struct import *import, const char *path, char *content, size_t size, mode_t mode)
@@ -179,8 +186,7 @@ plan_file(struct import *import, const char *path, char *content, size_t size, m
 
 	if (!conf_is_in_same_directory(path, import->conf) || is_staged(import, name) ||
 	    !needs_file(import, path, content, size)) {
-		sodium_memzero(content, size);
-		free(content);
+		discard_content(content, size);
 		return;
 	}
 	file = setup_files_add(&import->staged, name);
@@ -198,10 +204,9 @@ plan_secrets(struct import *import)
 	char *content = take_required_file(import, key, CONF_KEY_FILE_MAX, &size);
 
 	import->has_same_key = check_key(key, content, size);
-	if (import->has_same_key) {
-		sodium_memzero(content, size);
-		free(content);
-	} else
+	if (import->has_same_key)
+		discard_content(content, size);
+	else
 		plan_file(import, key, content, size, 0600);
 	for (int i = 0; i < n; i++) {
 		content =
