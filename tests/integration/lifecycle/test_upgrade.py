@@ -301,14 +301,18 @@ def test_every_key_is_still_there(old, tmp_path):
     release = Path(program("svipd", old)).parent
     sample = release / "etc" / "svipd.conf"
     file = tmp_path / "svipd.conf"
-    file.write_text(re.sub(r"^#(?=\s*[a-z}][a-z-]*( =| {|$))", "", sample.read_text(), flags=re.M))
+    text = re.sub(r"^#(?=\s*[a-z}][a-z-]*( =| {|$))", "", sample.read_text(), flags=re.M)
+    # Only one TLS file may be missing, because the release names no more than the first.
+    for name in "svipd.crt", "svipd.key":
+        (tmp_path / name).touch(mode=0o600)
+        text = text.replace(f"/etc/svipd/{name}", str(tmp_path / name))
+    file.write_text(text)
 
     def faults(release):
         report = subprocess.run([program("svipd", release), "-t", "-f", str(file)], text=True, capture_output=True)
         return set(re.findall(r"^\S+?:(\d+): (?!warning|note)([a-z-]+): (unknown)?", report.stdout + report.stderr, re.M))
     assert len(faults(old)) > 2, "it is looked at as a whole: files and users aren't there"
-    # The sample's certificate and its key are missing, too. The release stops at the first TLS file.
-    assert {fault[1:] for fault in faults(None) - faults(old)} == {("cert-file", ""), ("key-file", "")}
+    assert faults(None) - faults(old) == set()
 
     def keys(tree):
         return set(re.findall(r"^\.It Ic ([a-z-]+) No =", (tree / "doc" / "svipd.conf.5").read_text(), re.M))
