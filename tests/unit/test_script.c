@@ -7,6 +7,7 @@
 #include <stdint.h>
 /* cmocka.h needs the four above */
 #include <cmocka.h>
+#include <errno.h>
 #include <ev.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -476,8 +477,13 @@ static void
 assert_outcome(int fd, int status, const char *line)
 {
 	struct script_outcome out;
+	int ready;
 
-	assert_int_equal(poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, 60000), 1);
+	/* The helper process of an earlier test may end only now, and libev catches SIGCHLD. */
+	do
+		ready = poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, 60000);
+	while (ready == -1 && errno == EINTR);
+	assert_int_equal(ready, 1);
 	script_call_end(fd, &out);
 	assert_string_equal(out.line, line);
 	assert_int_equal(out.status, status);
