@@ -62,8 +62,10 @@ dist_plots_DATA = \
 	%D%/bench/sentinels-down.svg
 
 # README.md is installed beside the other pages, so links need other paths than in the source.
+# The pages also get this prefix's path of shell.sh.
 EXTRA_DIST += %D%/installed-links.sed
 install-data-hook:
 	for page in $(notdir $(filter %.md,$(dist_doc_DATA))) $(addprefix internals/,$(notdir $(dist_internals_DATA))); do \
-		$(SED) -E -i -f $(srcdir)/%D%/installed-links.sed "$(DESTDIR)$(docdir)/$$page" || exit 1; \
+		$(SED) -E -i -f $(srcdir)/%D%/installed-links.sed -e 's|/usr/share/svipd|$(pkgdatadir)|g' \
+		    "$(DESTDIR)$(docdir)/$$page" || exit 1; \
 	done

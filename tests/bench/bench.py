@@ -159,7 +159,7 @@ def move_jobs(args):
 
 def everyday_jobs(args: argparse.Namespace) -> list[Job]:
     """Each round is shuffled, because the rows whose hosts boot a systemd stand together, and are the busiest."""
-    entries = everyday_table.read_entries(everyday_table.PAGE.read_text()) if "everyday" in args.parts else []
+    entries = everyday_table.read_entries(everyday_table.read_promises()) if "everyday" in args.parts else []
     return [Job(f"everyday {entry.event} {entry.hosts} {entry.setting}".strip(), 2 * LIMIT, i)
             for i in range(args.runs) for entry in random.Random(i).sample(entries, len(entries))
             if entry.event in args.events]
@@ -262,9 +262,9 @@ def main():
     text = report.markdown(records, args.out / "bench") + "\n" + report.further_tables(records)
     (args.out / "bench.md").write_text(text)
     if args.report:
-        report.put(Path(args.report), report.markdown(records, Path(args.report).resolve().parent / "bench", details=False))
+        report.put(Path(args.report), report.markdown(records, Path(args.report).resolve().parent / "bench"))
     if args.measurements:
-        report.put(Path(args.measurements), report.further_tables(records))
+        report.put(Path(args.measurements), report.further_tables(records, details=False))
     if args.readme:
         report.put(Path(args.readme), report.headline(records))
     print(text)

@@ -12,6 +12,7 @@ from everyday import EVENTS
 from prose import unwrap_prose
 
 PAGE = REPO / "doc/FAILOVER.md"
+LISTS = REPO / "tests/bench/MEASUREMENTS.md"  # has the waits on other hosts
 ROUNDING = 1 / 6  # the share by which a figure may be off, as in tests/scenario/test_everyday.c
 NOISE = 0.2       # seconds by which it may be off besides
 ENDLESS = "0 s for the first 60 s; then until a replica takes over or svipd is back"
@@ -57,10 +58,16 @@ def apply_list(text: str, hosts: str, entries: list[Entry]) -> list[Entry]:
             else entry._replace(hosts=hosts) for entry in entries]
 
 
-def read_entries(page: str) -> list[Entry]:
+def read_promises() -> str:
+    """Returns the table, and the lists that amend it."""
+    return "\n".join(page.read_text().partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+                     for page, heading in ((PAGE, "What happens when"), (LISTS, "Waits on other hosts")))
+
+
+def read_entries(promises: str) -> list[Entry]:
     """Each other kind of hosts has a list below the table. The last column is not played with the recommended
     settings, to keep the run short."""
-    section = unwrap_prose(page).partition("## What happens when\n")[2].partition("\n## ")[0]
+    section = unwrap_prose(promises)
     entries = []
     for line in re.findall(r"(?m)^\| .*", section)[1:]:
         title, action, wait, loss, other = (cell.strip() for cell in line.split("|")[1:-1])

@@ -162,7 +162,7 @@ def compare_everyday(records: list[everyday_table.Record]) -> str:
     """The measured waits of "What happens when", and a line for each of its entries that is off."""
     if not any(r["bench"] == "everyday" for r in records):
         return ""
-    entries = everyday_table.read_entries(everyday_table.PAGE.read_text())
+    entries = everyday_table.read_entries(everyday_table.read_promises())
     waits: dict[str, dict[str, str]] = {}
     off = []
     for entry in entries:
@@ -387,23 +387,20 @@ def preface(records):
     return text.lstrip() + "\n\n"
 
 
-def markdown(records, out, details=True):
-    """The tables that help to choose a tool; draws the timelines into out/. The details are for developers: single seeds, and the
-    earlier release."""
-    records = [r for r in records if details or r.get("who") != VERSION]
-    text = preface(records) + scene_tables(records) + tabulate_tuned_crashes(records) + moves_table(records)
+def markdown(records, out):
+    """The tables that help to choose a tool; draws the timelines into out/."""
+    draw_all(records, Path(out))
+    return (scene_tables(records) + tabulate_tuned_crashes(records)).rstrip("\n") + "\n"
+
+
+def further_tables(records, details=True):
+    """All other tables. The details are for developers: single seeds."""
+    text = preface(records) + moves_table(records)
     text += twins_table(records, "twin", "situations", situation_text, details)
     text += twins_table(records, "sequence", "sequences", sequence_text, details)
-    text += steady_table(records)
-    draw_all(records, Path(out))
-    return text.rstrip("\n") + "\n"
-
-
-def further_tables(records):
-    """All other tables."""
-    tables = (subscriber_table, large_table, spread_table, sweep_table, path_table, request_table, scale_table, fleet_table, load_table,
-              hostile_table, chaos_table, coverage_table, compare_everyday)
-    return "".join(table(records) for table in tables).rstrip("\n") + "\n"
+    tables = (steady_table, subscriber_table, large_table, spread_table, sweep_table, path_table, request_table, scale_table, fleet_table,
+              load_table, hostile_table, chaos_table, coverage_table, compare_everyday)
+    return (text + "".join(table(records) for table in tables)).rstrip("\n") + "\n"
 
 
 def put(path, text):

@@ -16,8 +16,9 @@ def read_awaited_words(heading):
 
 @pytest.mark.ci
 def test_status_prints_the_quoted_words_until_a_change_has_ended(make_cluster):
-    headings = "Replace a host", "Remove a host", "Add a host", "Change the Sentinels"
-    awaited, = set(map(read_awaited_words, headings))
+    for heading in "Replace a host", "Remove a host", "Add a host", "Change the Sentinels":
+        assert "until [the change has ended](#change-the-configuration)" in read_section(heading)
+    awaited = read_awaited_words("Change the configuration")
     assert awaited, "the manual quotes nothing that status prints"
     c = make_cluster(extra=["h4"], lease=8)  # The change lasts longer than a lease.
     seen = set()

@@ -38,14 +38,14 @@ SHORT_LEASE = {**POWER, "setting": "lease = 1s", "outage": 2500}
 
 
 @pytest.fixture
-def page(tmp_path, monkeypatch):
-    monkeypatch.setattr(everyday_table, "PAGE", tmp_path / "FAILOVER.md")
-    everyday_table.PAGE.write_text(PAGE)
+def page(monkeypatch):
+    monkeypatch.setattr(everyday_table, "read_promises", lambda: PAGE)
 
 
 def test_each_row_of_the_manual_has_an_event_and_can_be_judged():
-    entries = everyday_table.read_entries(everyday_table.PAGE.read_text())
+    entries = everyday_table.read_entries(everyday_table.read_promises())
     assert {entry.event for entry in entries} == set(everyday.EVENTS)
+    assert {entry.hosts for entry in entries if not entry.action and not entry.setting} == {"typical", "recommended"}
     assert all(everyday_table.judge_entry(entry, [{**POWER, "outage": 10**6}]) for entry in entries)
 
 
@@ -100,7 +100,7 @@ def test_only_an_action_with_a_condition_may_differ_in_a_minority_of_runs(action
     ("kill", "table", "", 850), ("segfault", "table", "", 6000), ("segfault", "recommended", "", 1100),
     ("segfault", "table", "crash-memcheck-enabled no", 1100), ("kill-restart-small", "recommended", "", 800)])
 def test_the_manual_states_what_a_crash_and_the_recommended_settings_cost(event, hosts, setting, outage):
-    entries = everyday_table.read_entries(everyday_table.PAGE.read_text())
+    entries = everyday_table.read_entries(everyday_table.read_promises())
     wait, = (entry.wait for entry in entries if entry[:3] == (event, hosts, setting))
     assert everyday_table.fits_time(wait, outage / 1000)
 
