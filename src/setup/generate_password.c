@@ -9,44 +9,16 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include "util/charset.h"
+#include "svipctl/password.h"
 #include "util/text.h"
-
-static void __attribute__((noreturn))
-refuse_long_password(const char *about, char password[SET_SECRET_MAX])
-{
-	explicit_bzero(password, SET_SECRET_MAX);
-	generate_fail(about,
-	    text_of(
-	        "is too long: svipd reads a password file of at most %d bytes, including the line ending; give svipd an ACL user with a shorter password",
-	        SET_SECRET_MAX - 1));
-}
 
 void
 generate_read_password(const char *file, char out[SET_SECRET_MAX])
 {
-	FILE *f = fopen(file, "re");
-	const char *why;
-	size_t n = 0;
+	const char *why = password_read_file(file, out);
 
-	/* Read without a stdio buffer, which would keep a copy of the password. */
-	if (f != NULL && setvbuf(f, NULL, _IONBF, 0) == 0)
-		n = fread(out, 1, SET_SECRET_MAX, f);
-	if (n == 0)
-		generate_fail(file, f == NULL || ferror(f) != 0 ? strerror(errno) : "is empty");
-	fclose(f);
-	if (n == SET_SECRET_MAX)
-		refuse_long_password(file, out);
-	out[n] = '\0';
-	why = charset_fault(file, out, n);
 	if (why != NULL)
 		generate_fail(file, why);
-	charset_text(out, n);
-	out[strcspn(out, "\r\n")] = '\0';
-	if (out[0] != '\0')
-		return;
-	explicit_bzero(out, SET_SECRET_MAX);
-	generate_fail(file, "has an empty first line: the password must be on the first line");
 }
 
 void
@@ -122,6 +94,6 @@ generate_prompt(const char *prompt, char out[SET_SECRET_MAX])
 	if (tty != -1)
 		close(tty);
 	if (strlen(out) + strlen("\n") >= SET_SECRET_MAX)
-		refuse_long_password("the password", out);
+		generate_fail("the password", password_refuse_long(out));
 	return out[0] != '\0';
 }

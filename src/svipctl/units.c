@@ -18,8 +18,9 @@
 #define SHOW                                                                                       \
 	"exec </dev/null 2>/dev/null; exec timeout -s KILL 5 systemctl show "                      \
 	"-p Id,LoadState,ActiveState,UnitFileState,Job,MainPID,Type,ExecStart,TimeoutStartUSec "   \
-	"-p LimitCORESoft,RestartUSec,DropInPaths,Environment,EnvironmentFiles "                   \
-	"-p Before,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy "                              \
+	"-p LimitCORESoft,RestartUSec,DropInPaths,Environment,EnvironmentFiles,User,Group "        \
+	"-p Before,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy "
+#define RUNNING                                                                                    \
 	"--state=active,activating,reloading '*.service' '*.target' " UNITS_STOP " " UNITS_SVIPD
 
 #define RELOAD "exec </dev/null >/dev/null 2>&1; exec timeout -s KILL 60 systemctl daemon-reload"
@@ -62,10 +63,10 @@ units_have_systemd(void)
 	return access("/run/systemd/system", F_OK) == 0;
 }
 
-json_t *
-units_read(void)
+static json_t *
+read_units(const char *command)
 {
-	FILE *f = units_have_systemd() ? popen(SHOW, "re") : NULL;
+	FILE *f = units_have_systemd() ? popen(command, "re") : NULL;
 	json_t *units;
 
 	if (f == NULL)
@@ -75,6 +76,18 @@ units_read(void)
 		return units;
 	json_decref(units);
 	return NULL;
+}
+
+json_t *
+units_read(void)
+{
+	return read_units(SHOW RUNNING);
+}
+
+json_t *
+units_read_any(const char *name)
+{
+	return read_units(text_of(SHOW "--all -- %s", text_shell(name)));
 }
 
 bool

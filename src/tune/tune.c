@@ -17,12 +17,10 @@
 #include "svipctl/units.h"
 #include "util/text.h"
 
-enum { UNFINISHED = 3 }; /* the exit status if a change is left, or was only planned */
-
 /* ---- the configuration ---- */
 
-static void
-report_failure(const struct given *g, const char *message)
+void
+tune_report_failure(const struct given *g, const char *message)
 {
 	json_t *answer = json_pack("{s:i, s:b, s:s, s:s}", "schema", 1, "ok", false, "error",
 	    "failed", "message", markup_escape(message));
@@ -60,9 +58,8 @@ has_master(const struct settings *set, const char *name)
 	return false;
 }
 
-/* Returns NULL after a message. */
-static struct settings *
-load_settings(const struct given *g)
+struct settings *
+tune_load_settings(const struct given *g)
 {
 	static struct conf_report report;
 	const char *file = choose_file(g);
@@ -70,18 +67,14 @@ load_settings(const struct given *g)
 
 	if (set == NULL) {
 		conf_report_print(&report, stderr, stderr);
-		report_failure(g,
+		tune_report_failure(g,
 		    text_of("%s names the servers and their logins, but cannot be used: %s", file,
 		        report.denied ? "run this command as root"
 		                      : "correct it, or write it with svipctl setup"));
 	} else if (set->self == -1) {
-		report_failure(g,
+		tune_report_failure(g,
 		    text_of("%s: `nodes` has no address of this host: run this command on a node",
 		        file));
-	} else if (g->n > 0 && !has_master(set, g->arg[0])) {
-		report_failure(
-		    g, text_of("%s has no vip \"%s\": name one of its masters, or none for all",
-		           file, g->arg[0]));
 	} else {
 		return set;
 	}
@@ -183,24 +176,32 @@ free_pass(struct tune *t)
 
 /* ---- the operator ---- */
 
-static bool
-is_confirmed(const struct tune *plan)
+bool
+tune_ask(const char *question)
 {
 	char answer[16] = "";
 
-	if (plan->given->yes)
-		return true;
 	if (!isatty(STDIN_FILENO)) {
 		printf("There is no terminal to ask at, so add --yes.\n");
 		return false;
 	}
-	tune_print_left(plan);
-	printf("Make these changes on %s? [y/N] ", text_addr(&plan->set->node[plan->set->self]));
+	printf("%s [y/N] ", question);
 	fflush(stdout);
 	if (fgets(answer, sizeof(answer), stdin) == NULL)
 		putchar('\n');
 	answer[strcspn(answer, "\r\n")] = '\0';
 	return strcasecmp(answer, "y") == 0 || strcasecmp(answer, "yes") == 0;
+}
+
+static bool
+is_confirmed(const struct tune *plan)
+{
+	if (plan->given->yes)
+		return true;
+	if (isatty(STDIN_FILENO))
+		tune_print_left(plan);
+	return tune_ask(
+	    text_of("Make these changes on %s?", text_addr(&plan->set->node[plan->set->self])));
 }
 
 static const char *
@@ -249,9 +250,16 @@ tune_host(const struct given *g)
 	if (g->cache && g->append_only)
 		errx(USAGE,
 		    "--cache leaves persistence alone, so it does not go with --append-only");
-	set = load_settings(g);
+	set = tune_load_settings(g);
 	if (set == NULL)
 		return FAILED;
+	if (g->n > 0 && !has_master(set, g->arg[0])) {
+		tune_report_failure(
+		    g, text_of("%s has no vip \"%s\": name one of its masters, or none for all",
+		           set->file, g->arg[0]));
+		settings_free(set);
+		return FAILED;
+	}
 	plan = run_pass(g, set, NULL);
 	if (!g->json)
 		tune_print_plan(&plan);

@@ -34,6 +34,7 @@
 #include "svipctl/commands.h"
 #include "svipctl/conn.h"
 #include "svipctl/redis_conf.h"
+#include "tune.h"
 
 #define TUNE_AGAIN "then run this command again"
 
@@ -119,13 +120,6 @@ struct tune_server {
 	bool may_restart_early;  /* the unit's RestartSec stays too short, or cannot be asked */
 };
 
-/* Connects and logs in. The caller closes the connection, also after a failure. */
-const char *tune_connect(struct conn *, const struct set_auth *, const struct svip_host *);
-/* Returns the error in a reply, or why there is no reply. */
-const char *tune_check_reply(const struct conn *, const redisReply *);
-/* Return a field of a reply to INFO, or "" and -1. The reply may be NULL. */
-const char *tune_info_text(const redisReply *, const char *name);
-long long tune_info_number(const redisReply *, const char *name);
 /* Tests whether the login may send SET after this word, CONFIG or SENTINEL. Changes nothing. */
 const char *tune_check_permission(struct conn *, const char *word);
 

@@ -11,9 +11,8 @@
 
 enum { REPLICAS_NEEDED = 2 }; /* one must remain after any host has failed */
 
-/* Returns a field of a line such as "ip=10.0.0.12,port=6379,state=online", or "". */
-static const char *
-read_replica_field(const char *line, const char *name)
+const char *
+tune_replica_field(const char *line, const char *name)
 {
 	const char *label = text_of(",%s=", name), *at = strstr(text_of(",%s", line), label);
 
@@ -50,10 +49,10 @@ count_replica_hosts(const struct tune *t, const struct tune_server *s, const red
 
 	for (int i = 0; i < listed; i++) {
 		const char *line = tune_info_text(info, text_of("slave%d", i));
-		const char *host = read_replica_field(line, "ip");
+		const char *host = tune_replica_field(line, "ip");
 
-		if (strcmp(read_replica_field(line, "state"), "online") == 0 &&
-		    atoi(read_replica_field(line, "lag")) <= max_lag_s &&
+		if (strcmp(tune_replica_field(line, "state"), "online") == 0 &&
+		    atoi(tune_replica_field(line, "lag")) <= max_lag_s &&
 		    is_on_other_node(t, s, host, master))
 			json_object_set_new(hosts, host, json_true());
 	}
@@ -166,8 +165,8 @@ tune_replicas_count_files(const struct tune *t, struct tune_server *s)
 	for (int i = 0; i < listed; i++) {
 		const char *line = tune_info_text(info, text_of("slave%d", i));
 
-		snprintf(replica.name, sizeof(replica.name), "%s", read_replica_field(line, "ip"));
-		replica.port = (uint16_t)atoi(read_replica_field(line, "port"));
+		snprintf(replica.name, sizeof(replica.name), "%s", tune_replica_field(line, "ip"));
+		replica.port = (uint16_t)atoi(tune_replica_field(line, "port"));
 		if (is_on_other_node(t, s, replica.name, &master))
 			count_file(t, s, &replica, &others);
 	}

@@ -89,16 +89,22 @@ tune_server_cli(const struct tune *t, const struct tune_server *s)
 }
 
 const char *
-tune_server_get(struct tune_server *s, const char *name, const char **value)
+tune_get_setting(struct conn *c, const char *name, const char **value)
 {
-	redisReply *reply = conn_command(&s->conn, "CONFIG GET %s", name);
-	const char *why = tune_check_reply(&s->conn, reply);
+	redisReply *reply = conn_command(c, "CONFIG GET %s", name);
+	const char *why = tune_check_reply(c, reply);
 
 	*value = NULL;
 	if (why == NULL && reply->type == REDIS_REPLY_ARRAY && reply->elements == 2)
 		*value = text_of("%s", reply->element[1]->str ?: "");
 	freeReplyObject(reply);
 	return why;
+}
+
+const char *
+tune_server_get(struct tune_server *s, const char *name, const char **value)
+{
+	return tune_get_setting(&s->conn, name, value);
 }
 
 long long
@@ -193,12 +199,9 @@ tune_server_append(const struct tune_server *s, const char *lines)
 
 /* ---- the process, its file and its unit ---- */
 
-/*
- * In a container, Redis has another number for its process, and other files at the same paths.
- * `directory` is NULL if Redis refuses to name it.
- */
-static bool
-shares_this_system(long long pid, const char *directory, const char *file)
+/* In a container, Redis has another number for its process, and other files at the same paths. */
+bool
+tune_shares_system(long long pid, const char *directory, const char *file)
 {
 	if (!is_same_file(text_of("/proc/%lld/ns/net", pid), "/proc/self/ns/net"))
 		return false;
@@ -218,7 +221,7 @@ find_process(struct tune *t, struct tune_server *s, const redisReply *info, cons
 	const char *why;
 
 	(void)config_reply_file(info, s->file, sizeof(s->file));
-	if (shares_this_system(pid, directory, s->file))
+	if (tune_shares_system(pid, directory, s->file))
 		s->pid = (pid_t)pid;
 	if (s->pid == 0)
 		why =
@@ -237,16 +240,16 @@ find_process(struct tune *t, struct tune_server *s, const redisReply *info, cons
 }
 
 /* The process tells more than the file, with which two units may run a Redis. */
-static const json_t *
-find_unit(const struct tune_server *s, json_t *units)
+const json_t *
+tune_find_unit(json_t *units, pid_t pid, const char *file)
 {
 	const json_t *unit, *by_file = NULL;
 	const char *name;
 
 	json_object_foreach(units, name, unit) {
-		if (field_is(unit, "MainPID", text_of("%d", (int)s->pid)))
+		if (field_is(unit, "MainPID", text_of("%d", (int)pid)))
 			return unit;
-		if (by_file == NULL && s->file[0] != '\0' && units_runs_server(unit, s->file))
+		if (by_file == NULL && file[0] != '\0' && units_runs_server(unit, file))
 			by_file = unit;
 	}
 	return by_file;
@@ -278,7 +281,7 @@ identify(struct tune *t, struct tune_server *s)
 		markup_set_server(valkey ? MARKUP_VALKEY : MARKUP_REDIS, MARKUP_LOCAL);
 		s->before_7 = config_reply_accepts_duplicates(info);
 		find_process(t, s, info, directory);
-		s->unit = s->pid != 0 ? find_unit(s, t->units) : NULL;
+		s->unit = s->pid != 0 ? tune_find_unit(t->units, s->pid, s->file) : NULL;
 	}
 	freeReplyObject(info);
 	return why;
