@@ -3,7 +3,7 @@
 
 EXTRA_DIST += %D%/svipctl.bash %D%/svipctl.zsh %D%/svipd.service.in %D%/svipd.init.in %D%/svipd.openrc.in %D%/svipd.sysusers %D%/svipd.tmpfiles
 
-EXTRA_DIST += %D%/Containerfile %D%/svipd.needrestart %D%/svipd-stop.service.in %D%/stop-order.conf
+EXTRA_DIST += %D%/Containerfile %D%/svipd.needrestart %D%/svipd-stop.service.in %D%/svipd-edits@.service.in %D%/stop-order.conf
 
 # Packaging. Only configure.ac has the version, so "make dist" generates the files that contain it.
 EXTRA_DIST += %D%/debian %D%/svipd.spec.in %D%/replace-local.sh
@@ -65,17 +65,14 @@ dist_role_vars_DATA = %D%/ansible/roles/svipd/vars/main.yml
 
 dist_pkglibexec_SCRIPTS = %D%/mover-aws %D%/mover-hetzner %D%/stop-or-leave %D%/track-bgp %D%/track-gateway
 dist_pkgdata_DATA = %D%/redis-files.sh %D%/shell.sh
-systemdsystemunit_DATA = %D%/svipd.service %D%/svipd-stop.service
+systemdsystemunit_DATA = %D%/svipd.service %D%/svipd-stop.service %D%/svipd-edits@.service
 initdir = $(sysconfdir)/init.d
 init_SCRIPTS = %D%/svipd
 examples_DATA = %D%/svipd.openrc
-CLEANFILES += %D%/svipd.service %D%/svipd-stop.service %D%/svipd %D%/svipd.openrc
+CLEANFILES += $(systemdsystemunit_DATA) %D%/svipd %D%/svipd.openrc
 
-%D%/svipd.service: $(srcdir)/%D%/svipd.service.in Makefile
-	$(AM_V_GEN)$(MKDIR_P) %D% && $(SUBSTITUTE) $(srcdir)/%D%/svipd.service.in >$@.tmp && mv $@.tmp $@
-
-%D%/svipd-stop.service: $(srcdir)/%D%/svipd-stop.service.in Makefile
-	$(AM_V_GEN)$(MKDIR_P) %D% && $(SUBSTITUTE) $(srcdir)/%D%/svipd-stop.service.in >$@.tmp && mv $@.tmp $@
+$(systemdsystemunit_DATA): %: $(srcdir)/%.in Makefile
+	$(AM_V_GEN)$(MKDIR_P) %D% && $(SUBSTITUTE) $(srcdir)/$@.in >$@.tmp && mv $@.tmp $@
 
 %D%/svipd: $(srcdir)/%D%/svipd.init.in Makefile
 	$(AM_V_GEN)$(MKDIR_P) %D% && $(SUBSTITUTE) $(srcdir)/%D%/svipd.init.in >$@.tmp && \
@@ -134,6 +131,7 @@ uninstall-local:
 # Checks that the units and the init scripts have the installed paths. "make distcheck" runs this with another prefix.
 installcheck-local:
 	grep -qF '$(pkglibexecdir)/stop-or-leave' "$(DESTDIR)$(systemdsystemunitdir)/svipd-stop.service"
+	grep -qF '$(bindir)/svipctl' "$(DESTDIR)$(systemdsystemunitdir)/svipd-edits@.service"
 	for f in "$(systemdsystemunitdir)/svipd.service" "$(initdir)/svipd" "$(examplesdir)/svipd.openrc"; do \
 		grep -qF '$(configdir)/svipd.conf' "$(DESTDIR)$$f" || { echo "$$f: no $(configdir)"; exit 1; }; \
 		for p in "$(sbindir)/svipd" "$(pkglibexecdir)/stop-or-leave"; do \

@@ -12,7 +12,7 @@ replace_local()
 		[ $link != sbin/svipd ] || program=/usr/sbin/svipd
 		[ ! -e /usr/local/$link ] || ln -sf $program /usr/local/$link
 	done
-	for file in lib/systemd/system/svipd.service lib/systemd/system/svipd-stop.service \
+	for file in lib/systemd/system/svipd.service lib/systemd/system/svipd-stop.service lib/systemd/system/svipd-edits@.service \
 	    lib/sysusers.d/svipd.conf lib/tmpfiles.d/svipd.conf libexec/svipd/stop-or-leave \
 	    share/man/man8/svipd.8 share/man/man8/svipctl.8 share/man/man5/svipd.conf.5 share/doc/svipd \
 	    share/bash-completion/completions/svipd share/bash-completion/completions/svipctl \
@@ -23,6 +23,9 @@ replace_local()
 	rm -f /usr/local/lib/systemd/system/*@.service.d/svipd.conf # an earlier name of that drop-in
 	link=/etc/systemd/system/multi-user.target.wants/svipd.service
 	[ ! -L $link ] || ln -sf /usr/lib/systemd/system/svipd.service $link
+	for link in /etc/systemd/system/*.service.wants/svipd-edits@*.service; do
+		[ ! -L "$link" ] || ln -sf /usr/lib/systemd/system/svipd-edits@.service "$link"
+	done
 	! grep -qs /usr/local/sbin/svipd /etc/init.d/svipd || rm /etc/init.d/svipd
 }
 

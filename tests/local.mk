@@ -194,6 +194,7 @@ if HAVE_CMOCKA
 unit_tests = \
 	%D%/unit/test_address \
 	%D%/unit/test_apply \
+	%D%/unit/test_edits \
 	%D%/unit/test_mover \
 	%D%/unit/test_priority \
 	%D%/unit/test_doubt_file \
@@ -327,6 +328,8 @@ check_LIBRARIES += %D%/unit/libcounted.a
 %C%_unit_libcounted_a_SOURCES = $(libdiagnosis_a_SOURCES)
 %C%_unit_libcounted_a_CFLAGS = $(AM_CFLAGS) -fsanitize-coverage=trace-pc
 %C%_unit_test_causes_LDADD = $(FAKE_MACHINE) %D%/unit/libcounted.a libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
+%C%_unit_test_edits_LDADD = $(FAKE_MACHINE) libedits.a libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
+%C%_unit_test_edits_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fsync,--wrap=syscall
 %C%_unit_test_redis_conf_LDADD = $(FAKE_MACHINE) libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
 %C%_unit_test_sentinel_conf_LDADD = $(FAKE_MACHINE) libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
 # This one shows that the real name service works in the sandbox.

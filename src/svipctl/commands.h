@@ -149,4 +149,7 @@ command setup_host;
 /* Applies the recommended settings on this host. Returns 3 if anything is left to do. */
 command tune_host;
 
+/* Keeps the edits of a redis.conf through moves of the master, until a signal ends it. */
+command edits_keep;
+
 #endif

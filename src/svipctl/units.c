@@ -19,11 +19,11 @@
 	"exec </dev/null 2>/dev/null; exec timeout -s KILL 5 systemctl show "                      \
 	"-p Id,LoadState,ActiveState,UnitFileState,Job,MainPID,Type,ExecStart,TimeoutStartUSec "   \
 	"-p LimitCORESoft,RestartUSec,DropInPaths,Environment,EnvironmentFiles,User,Group "        \
-	"-p Before,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy "
+	"-p Before,Wants,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy "
 #define RUNNING                                                                                    \
 	"--state=active,activating,reloading '*.service' '*.target' " UNITS_STOP " " UNITS_SVIPD
 
-#define RELOAD "exec </dev/null >/dev/null 2>&1; exec timeout -s KILL 60 systemctl daemon-reload"
+#define CONTROL "exec </dev/null >/dev/null 2>&1; exec timeout -s KILL 60 systemctl "
 
 /* Reads lines of NAME=VALUE, with an empty line between two units. Repeated values are joined. */
 static json_t *
@@ -93,7 +93,13 @@ units_read_any(const char *name)
 bool
 units_reload(void)
 {
-	return system(RELOAD) == 0;
+	return system(CONTROL "daemon-reload") == 0;
+}
+
+bool
+units_control(const char *verb, const char *name)
+{
+	return system(text_of(CONTROL "%s -- %s", verb, text_shell(name))) == 0;
 }
 
 bool
@@ -244,4 +250,55 @@ units_runs_sentinel(const json_t *unit)
 			return true;
 	}
 	return strstr(start, "-server ") != NULL && units_has_argument(unit, "--sentinel");
+}
+
+/* ---- the keeper of edits ---- */
+
+const char *
+units_name_keeper(const json_t *server)
+{
+	return text_of("svipd-edits@%s", field_text(server, "Id", "?"));
+}
+
+/* The file is unknown if a script starts Redis, or if systemctl has quoted its name. */
+static bool
+watches_other_file(const json_t *keeper, const json_t *server)
+{
+	static const char variable[] = "REDIS_CONF=";
+	const char *all = field_text(keeper, "Environment", "");
+
+	return units_list_server_arguments(server)[0] == '/' &&
+	       strncmp(all, variable, strlen(variable)) == 0 && strchr(all, ' ') == NULL &&
+	       !units_runs_server(server, all + strlen(variable));
+}
+
+enum units_keeper
+units_find_keeper(const json_t *units, const json_t *server)
+{
+	const char *name = units_name_keeper(server);
+	const json_t *keeper = json_object_get(units, name);
+	json_t *wanted = json_object();
+	bool is_enabled;
+
+	add_names(wanted, field_text(server, "Wants", ""));
+	is_enabled = json_object_get(wanted, name) != NULL;
+	json_decref(wanted);
+	if (!is_enabled)
+		return UNITS_KEEPER_DISABLED;
+	if (!field_is(keeper, "ActiveState", "active"))
+		return UNITS_KEEPER_STOPPED;
+	return watches_other_file(keeper, server) ? UNITS_KEEPER_OTHER_FILE : UNITS_KEEPER_RUNS;
+}
+
+const char *
+units_describe_keeper(enum units_keeper state)
+{
+	static const char *const predicates[] = {
+		[UNITS_KEEPER_DISABLED] = "is not enabled",
+		[UNITS_KEEPER_STOPPED] = "has stopped",
+		[UNITS_KEEPER_OTHER_FILE] = "watches another file",
+		[UNITS_KEEPER_RUNS] = "runs",
+	};
+
+	return predicates[state];
 }

@@ -19,6 +19,9 @@
 #define UNITS_REMOVE_ORDER                                                                         \
 	"remove the line that orders it so, such as After=svipd.service or After=multi-user.target; to find it: «systemctl cat svipd %s»; afterwards: «systemctl daemon-reload»"
 
+/* The danger of a Redis whose unit svipd-edits@ does not work. */
+#define UNITS_UNKEPT "a move of the master undoes edits of the file that Redis has not loaded yet"
+
 /* Returns true if systemd has booted this system. */
 bool units_have_systemd(void);
 
@@ -32,6 +35,23 @@ json_t *units_read_any(const char *name);
 
 /* Runs `systemctl daemon-reload`, which restarts nothing. Returns false if that fails. */
 bool units_reload(void);
+
+/* Runs systemctl with a verb such as "start", and waits for it. Returns false if that fails. */
+bool units_control(const char *verb, const char *name);
+
+/* The state of the unit that runs `svipctl keep-edits` for a Redis. */
+enum units_keeper {
+	UNITS_KEEPER_DISABLED,
+	UNITS_KEEPER_STOPPED,
+	UNITS_KEEPER_OTHER_FILE,
+	UNITS_KEEPER_RUNS,
+};
+
+/* Returns the name of that unit for this Redis' unit, from text_of(). */
+const char *units_name_keeper(const json_t *server);
+enum units_keeper units_find_keeper(const json_t *units, const json_t *server);
+/* Returns a predicate such as "has stopped". */
+const char *units_describe_keeper(enum units_keeper);
 
 /* Returns true if the unit is known to lack this recommended setting. */
 bool units_lacks_recommendation(const json_t *unit, enum recommendation_unit_key);

@@ -141,6 +141,7 @@ tune_server(struct tune *t, int instance)
 		tune_redis(t, &s);
 		if (!t->given->cache)
 			tune_aof(t, &s);
+		tune_edits(t, &s);
 	}
 	conn_close(&s.conn);
 }

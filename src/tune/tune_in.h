@@ -5,6 +5,7 @@
  *   tune          the command
  *   tune_sentinel the timeouts of the local Sentinels
  *   tune_system   systemd's unit for a Redis, apt and needrestart
+ *   tune_edits    the unit that keeps the edits of its redis.conf
  *   tune_bind     the VIP in a narrow `bind`, and its sysctl
  *   tune_redis    the recommended settings of a Redis
  *   tune_aof      whether to turn on the append-only file, and doing that
@@ -136,6 +137,8 @@ long long tune_server_get_number(struct tune_server *, const char *name);
 const char *tune_server_set(struct tune_server *, const char *name, const char *value);
 /* Returns true if the login may change settings. Otherwise it records that this one is left. */
 bool tune_server_may_set(struct tune *, struct tune_server *, const char *name);
+/* Finds the user and the group of its process. Returns false if that has ended. */
+bool tune_server_find_user(const struct tune_server *, long long *user, long long *group);
 /* Opens a file with the permissions of Redis' user, and closes it. Returns 0 or an errno. */
 int tune_server_try_open(const struct tune_server *, const char *path, int flags);
 /* Tests whether Redis could make a file in this directory. Returns 0 or an errno. */
@@ -221,6 +224,8 @@ void tune_bind(struct tune *, struct tune_server *);
 /* Tunes the server's unit, and sets may_restart_early. */
 void tune_unit(struct tune *, struct tune_server *);
 void tune_upgrades(struct tune *, const struct tune_server *);
+/* Call it last, or the lines that tune adds to redis.conf would count as an edit that waits. */
+void tune_edits(struct tune *, const struct tune_server *);
 void tune_sentinels(struct tune *);
 
 /* Returns true if the command is for this instance's master. */

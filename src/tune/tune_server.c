@@ -139,14 +139,23 @@ tune_server_may_set(struct tune *t, struct tune_server *s, const char *name)
 
 /* ---- files, with the permissions of its user ---- */
 
+bool
+tune_server_find_user(const struct tune_server *s, long long *user, long long *group)
+{
+	const char *status = text_of("/proc/%d/status", (int)s->pid);
+
+	*user = tune_file_read_number(status, "Uid:");
+	*group = tune_file_read_number(status, "Gid:");
+	return *user != -1 && *group != -1;
+}
+
 /* Redis names the files, and its user owns their directories. So root must not open them. */
 static bool
 assume_user(const struct tune_server *s)
 {
-	long long user = tune_file_read_number(text_of("/proc/%d/status", (int)s->pid), "Uid:");
-	long long group = tune_file_read_number(text_of("/proc/%d/status", (int)s->pid), "Gid:");
+	long long user, group;
 
-	if (user == -1 || group == -1)
+	if (!tune_server_find_user(s, &user, &group))
 		return false;
 	(void)setfsgid((gid_t)group);
 	(void)setfsuid((uid_t)user);

@@ -104,7 +104,7 @@ class Server(Machine):
     def _install_svipd(self, settings):
         unit = (Path(program("svipd")).parent / "etc/svipd.service").read_text()
         prefix = self.usr / re.search("ExecStart=/usr/(.*)sbin/svipd", unit)[1]
-        for name, source in (("sbin/svipd", program("svipd")), ("sbin/svipctl", program("svipctl")),
+        for name, source in (("sbin/svipd", program("svipd")), ("bin/svipctl", program("svipctl")),
                              ("libexec/svipd/stop-or-leave", REPO / "etc/stop-or-leave")):
             (prefix / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(source, prefix / name)
@@ -114,7 +114,8 @@ class Server(Machine):
             path = self.root / "etc" / file
             path.write_text(re.sub("^svipd:.*\n", "", path.read_text(), flags=re.M) + line)
         write(self.root / "etc/systemd/system/svipd.service", unit)
-        shutil.copy(Path(program("svipd")).parent / "etc/svipd-stop.service", self.root / "etc/systemd/system")
+        for name in "svipd-stop.service", "svipd-edits@.service":
+            shutil.copy(Path(program("svipd")).parent / "etc" / name, self.root / "etc/systemd/system")
         install_drop_ins(self.root / "etc/systemd/system")
         write(self.root / "etc/svipd/key", self.c.key + "\n", UID, UID, 0o600)
         text = self.c.config(key_file='"/etc/svipd/key"', user=None, group=None, log_level=None, **{"lease": None, **settings})

@@ -3,6 +3,7 @@
 
 import re
 import shlex
+import shutil
 import subprocess
 import time
 
@@ -11,7 +12,7 @@ from automatic import call, info
 from check_notes import cure, notes
 from netns import eventually, now
 from readme_steps import at_a_terminal, follow_the_readme, here, package_for
-from servers import REDIS_PASSWORD, Bare, Protected, debians, needs_systemd, recipes, write
+from servers import REDIS_PASSWORD, Bare, Protected, built, debians, needs_systemd, recipes, write
 
 pytestmark = [pytest.mark.soak, needs_systemd]
 
@@ -271,6 +272,21 @@ library=$(realpath /usr/lib/*/libjemalloc.so.2)
 cp $library $library.new; mv $library.new $library
 needrestart -l -r a
 """
+
+
+def test_redis_starts_and_stops_after_svipd_has_lost_its_keeper_of_edits(make_cluster):
+    c, hosts = debians(make_cluster)
+    follow_the_readme(c, hosts, "deb/svipd_*.deb", tune=True)
+    h3, keeper = hosts["h3"], "svipd-edits@redis-server"
+    shutil.copy(built("deb/svipd_*.deb"), h3.path("/root/new.deb"))
+    pid = h3.sh(f"systemctl show -P MainPID {keeper}")
+    assert h3.sh(f"dpkg -i new.deb >/dev/null; systemctl show -P MainPID {keeper}") == pid != "0\n", "an upgrade forgets no edit"
+    h3.sh("dpkg-deb -R new.deb old; find old -name 'svipd-edits@*' -delete; dpkg-deb -Znone -b old old.deb")
+    for step in "dpkg -i old.deb", "dpkg -i new.deb", "dpkg -r svipd", "dpkg -P svipd":
+        h3.sh(f"{step}; systemctl restart redis-server; systemctl stop redis-server; systemctl start redis-server")
+        assert h3.sh("systemctl --failed --no-legend 'svipd*' 'redis*'") == ""
+    assert h3.systemctl("is-active", keeper)[1] == "inactive\n"
+    assert h3.sh("find /etc/systemd -name 'svipd-edits*'") == ""
 
 
 def test_updates_leave_redis_alone_only_after_tune(make_cluster):

@@ -246,20 +246,17 @@ def test_a_restore_needs_the_pause_even_while_the_sentinels_are_stopped(make_clu
 
 
 @on_hosts
-def test_an_edit_of_redis_conf_survives_the_restarts_only_if_it_follows_the_handover(make_cluster, product):
+def test_an_edit_of_redis_conf_on_all_hosts_survives_the_restarts(make_cluster, product):
     c, *hosts = begin(make_cluster, product, SAFE)
-    for value, hands_over_first in ("201", True), ("202", True), ("203", False):
+    for host in hosts:
+        host.sh("svipctl tune --yes")
+    for value, master_is_first in ("201", False), ("202", True):
         master = served(c)
-        in_turn = sorted(hosts, key=lambda host: host.name == master)
-        for host in in_turn:
-            if host.name == master and hands_over_first:
-                host.follows("Restart Redis everywhere", 1)
+        for host in hosts:
             host.sh(f"echo acllog-max-len {value} >>/etc/$R/$R.conf")
+        for host in sorted(hosts, key=lambda host: host.name == master, reverse=master_is_first):
             host.follows("Restart Redis everywhere")
-        loaded = [call(c, host.name, "CONFIG", "GET", "acllog-max-len")[1] == value for host in in_turn]
-        stored = [f"acllog-max-len {value}" in host.sh("cat /etc/$R/$R.conf") for host in in_turn]
-        assert loaded == stored == [True, True, hands_over_first]
-    assert c.epoch() == 3
+        assert [call(c, host.name, "CONFIG", "GET", "acllog-max-len")[1] for host in hosts] == [value] * 3
     start_again(c, hosts)
 
 
