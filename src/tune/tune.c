@@ -134,7 +134,6 @@ tune_server(struct tune *t, int instance)
 
 	if (tune_server_open(t, &s, instance)) {
 		tune_unit(t, &s);
-		tune_upgrades(t, &s);
 		if (s.file[0] != '\0')
 			tune_save_check_rewriting(t, &s);
 		tune_bind(t, &s);

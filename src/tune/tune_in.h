@@ -4,7 +4,7 @@
  *
  *   tune          the command
  *   tune_sentinel the timeouts of the local Sentinels
- *   tune_system   systemd's unit for a Redis, apt and needrestart
+ *   tune_system   systemd's unit for a Redis
  *   tune_edits    the unit that keeps the edits of its redis.conf
  *   tune_bind     the VIP in a narrow `bind`, and its sysctl
  *   tune_redis    the recommended settings of a Redis
@@ -112,7 +112,6 @@ struct tune_server {
 	struct tune_neighbour *own;          /* its entry in tune.neighbour */
 	struct conn conn;
 	char name[SVIP_TEXT_MAX + 8]; /* "Redis 10.0.0.11:6379" */
-	const char *product;          /* "redis" or "valkey" */
 	bool before_7;
 	/* Its process; 0 unless that is proven to see the same files and network as svipctl. */
 	pid_t pid;
@@ -223,7 +222,6 @@ void tune_redis(struct tune *, struct tune_server *);
 void tune_bind(struct tune *, struct tune_server *);
 /* Tunes the server's unit, and sets may_restart_early. */
 void tune_unit(struct tune *, struct tune_server *);
-void tune_upgrades(struct tune *, const struct tune_server *);
 /* Call it last, or the lines that tune adds to redis.conf would count as an edit that waits. */
 void tune_edits(struct tune *, const struct tune_server *);
 void tune_sentinels(struct tune *);

@@ -282,7 +282,6 @@ identify(struct tune *t, struct tune_server *s)
 	const char *directory;
 	bool valkey = tune_info_text(info, "valkey_version")[0] != '\0';
 
-	s->product = valkey ? "valkey" : "redis";
 	if (why == NULL && tune_info_number(info, "loading") == 1)
 		why = "it is loading its data";
 	if (why == NULL) {

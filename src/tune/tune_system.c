@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/*
- * Tunes systemd's unit for a Redis, and keeps apt and needrestart away from it. Must start, stop or
- * restart nothing.
- */
+/* Tunes systemd's unit for a Redis. Must start, stop or restart nothing. */
 #include "tune_in.h"
 
 #include <errno.h>
@@ -10,14 +7,11 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
-#include <unistd.h>
 
 #include "svipctl/field.h"
 #include "svipctl/redis_file.h"
 #include "svipctl/units.h"
 #include "util/text.h"
-
-/* ---- the unit ---- */
 
 /* The names begin with "zz", because the last drop-in in the alphabet prevails. */
 #define SETTINGS_DROP_IN "zz-svipd-tune.conf"
@@ -184,46 +178,4 @@ tune_unit(struct tune *t, struct tune_server *s)
 	if (t->set->handover_on_stop && t->set->n_nodes > 1)
 		order_unit(t, s->unit);
 	limit_running_core(t, s);
-}
-
-/* ---- upgrades ---- */
-
-#define EFFECT "restarts Redis without a handover, and perhaps on all hosts at once"
-
-/* needrestart matches the unit's name with a regular expression of Perl. */
-static void
-exclude_from_needrestart(struct tune *t, const struct tune_server *s, const char *prefix)
-{
-	char path[64], line[2 * NAME_MAX];
-
-	snprintf(path, sizeof(path), "/etc/needrestart/conf.d/keep-%s.conf", s->product);
-	snprintf(line, sizeof(line), "$nrconf{override_rc}{qr(^%s)} = 0;", prefix);
-	(void)tune_file_ensure_line(t,
-	    &(struct tune_change){ path, "override_rc", "not set", text_of("^%s", prefix),
-	        "needrestart " EFFECT, "you restart Redis yourself after an update of a library" },
-	    line);
-}
-
-void
-tune_upgrades(struct tune *t, const struct tune_server *s)
-{
-	static const char plain[] =
-	    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-";
-	const char *unit = field_text(s->unit, "Id", "");
-	char path[64], line[128], prefix[16];
-
-	if (s->pid == 0 || access("/etc/apt/apt.conf.d", F_OK) == -1)
-		return;
-	snprintf(path, sizeof(path), "/etc/apt/apt.conf.d/51keep-%s", s->product);
-	snprintf(
-	    line, sizeof(line), "Unattended-Upgrade::Package-Blacklist { \"%s\"; };", s->product);
-	(void)tune_file_ensure_line(t,
-	    &(struct tune_change){ path, "Package-Blacklist", "not set", s->product,
-	        "an unattended upgrade " EFFECT,
-	        "you upgrade Redis yourself, also for security fixes" },
-	    line);
-	snprintf(prefix, sizeof(prefix), "%s-", s->product);
-	exclude_from_needrestart(t, s, prefix);
-	if (strspn(unit, plain) > 0 && strncmp(unit, prefix, strlen(prefix)) != 0)
-		exclude_from_needrestart(t, s, text_of("%.*s\\b", (int)strspn(unit, plain), unit));
 }

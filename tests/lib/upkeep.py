@@ -36,7 +36,6 @@ class NewHost(DefaultUserHost):
 
     def _install_redis(self, owner: tuple[int, int], redis: str = "", sentinel: str = "") -> None:
         write_packaged_files(self)
-        (self.root / "etc/apt/apt.conf.d").mkdir(parents=True)
 
     def _install_svipd(self, settings: dict[str, str]) -> None:
         super()._install_svipd(settings)

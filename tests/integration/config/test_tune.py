@@ -7,7 +7,6 @@ import re
 import shutil
 import socket
 import subprocess
-from pathlib import Path
 
 import certificates
 import netns
@@ -62,6 +61,7 @@ def test_a_running_cluster_is_tuned_under_a_client_and_check_is_content(make_clu
             before = snapshot(c, name)
             assert tune(c, name)["changes"] == [] and snapshot(c, name) == before
     assert not noted & set(list_notes(c, "h1"))
+    assert not any(own_etc(c, "h1").iterdir()), "nothing keeps updates from Redis"
     assert all(id in call(c, name, "INFO", "server") for id, name in zip(run_ids, c.nodes))
     assert c.holders() == {"h1"} and c.epoch() == 0
     restart(c, "h3")
@@ -358,7 +358,6 @@ def test_with_tls_and_an_acl_user_it_does_what_that_user_may(make_cluster):
     call(c, "h1", "ACL", "SETUSER", "svipd", "-config")
     result = tune(c, "h1", "--dry-run")
     assert "NOPERM" in list_left(result)["bind"]
-    assert ("Package-Blacklist" in list_changed(result)) == Path("/etc/apt/apt.conf.d").exists()
     c.write_key("wrong", name="password")
     assert "WRONGPASS" in list_left(tune(c, "h1"))[None]
 

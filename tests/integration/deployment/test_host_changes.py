@@ -127,7 +127,7 @@ def test_a_bare_machine_replaces_a_host_with_valkey(make_cluster):
                   variables=f"NEW={c.address('h4')}")
     start_new_svipd(h2, new)
     forget_address(h1, c.address("h3"), [h1, h2])
-    assert '"valkey"' in new.sh("cat /etc/apt/apt.conf.d/51keep-*")
+    assert new.sh("systemctl is-active svipd-edits@valkey-server") == "active\n"
     cure(new, notes(new))
     check_new_member(new)
     restart_cluster(c, [h1, h2, new])

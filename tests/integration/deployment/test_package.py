@@ -289,10 +289,10 @@ def test_redis_starts_and_stops_after_svipd_has_lost_its_keeper_of_edits(make_cl
     assert h3.sh("find /etc/systemd -name 'svipd-edits*'") == ""
 
 
-def test_updates_leave_redis_alone_only_after_tune(make_cluster):
+def test_updates_reach_a_tuned_redis_unless_the_operator_keeps_them_away(make_cluster):
     c, hosts = debians(make_cluster)
-    follow_the_readme(c, hosts, "deb/svipd_*.deb")
-    hosts["h3"].sh("svipctl tune --yes")
+    follow_the_readme(c, hosts, "deb/svipd_*.deb", tune=True)
+    hosts["h3"].sh(recipes("OPERATE.md", "Upgrade Redis")[-1])
     for name, touched in ("h2", True), ("h3", False):
         show_pids = "systemctl show --value -p MainPID redis-server redis-sentinel"
         before, said, after = map(hosts[name].sh, (show_pids, UPDATE, show_pids))

@@ -44,10 +44,10 @@ def test_the_units_are_tuned_without_a_restart_and_a_crashed_master_is_replaced(
     pids = "systemctl show -p MainPID $R-server $R-sentinel svipd"
     for host in h3, h2, h1:
         before = host.sh(pids)
-        host.sh("mkdir -p /etc/apt/apt.conf.d; umask 077; svipctl tune --yes")
+        host.sh("umask 077; svipctl tune --yes")
         assert set(show(host, "$R-server")) == TUNED and host.sh(pids) == before
         assert tune(host) == {**tune(host, "--dry-run"), "tuned": True, "changes": []}
-        assert host.sh("stat -c %a /etc/apt/apt.conf.d/51keep-$R") == "644\n"
+        assert host.sh(f"stat -c %a {UNITS}/$R-server.service.d/zz-svipd-tune.conf") == "644\n"
     assert [row["name"] for row in notes(h1) if "tune" in row["remedy"]] == ["appendonly"]
     h1.sh("svipctl wait-ready 120", timeout=140)
     writer = c.writer(rate=50)
