@@ -55,7 +55,7 @@
         msg: "{{ (svipd_tune.stdout | from_json).templates }}"
       when: (svipd_tune.stdout | from_json).templates | length > 0
 
-    - name: Show what a power cut would lose, which svipd_append_only changes
+    - name: Show the notes on persistence, such as what a power cut would lose
       ansible.builtin.debug:
         msg: "{{ (svipd_tune.stdout | from_json).notes | map(attribute='detail') | unique }}"
       when: (svipd_tune.stdout | from_json).notes | length > 0

@@ -128,6 +128,17 @@ survey_servers(struct tune *t)
 }
 
 static void
+tune_settings(struct tune *t, struct tune_server *s)
+{
+	tune_bind(t, s);
+	tune_redis(t, s);
+	if (t->given->cache)
+		tune_aof_note_cache(t, s);
+	else
+		tune_aof(t, s);
+}
+
+static void
 tune_server(struct tune *t, int instance)
 {
 	struct tune_server s;
@@ -136,10 +147,8 @@ tune_server(struct tune *t, int instance)
 		tune_unit(t, &s);
 		if (s.file[0] != '\0')
 			tune_save_check_rewriting(t, &s);
-		tune_bind(t, &s);
-		tune_redis(t, &s);
-		if (!t->given->cache)
-			tune_aof(t, &s);
+		if (tune_server_has_config(t, &s))
+			tune_settings(t, &s);
 		tune_edits(t, &s);
 	}
 	conn_close(&s.conn);

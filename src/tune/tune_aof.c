@@ -452,3 +452,22 @@ tune_aof(struct tune *t, struct tune_server *s)
 		tune_need_line(t, s, NAME, "yes");
 	note_power_cut(&a, has_file);
 }
+
+static bool
+has_value_other_than(struct tune_server *s, const char *name, const char *off)
+{
+	const char *value;
+
+	return tune_server_get(s, name, &value) == NULL && value != NULL && strcmp(value, off) != 0;
+}
+
+void
+tune_aof_note_cache(struct tune *t, struct tune_server *s)
+{
+	if (!t->set->auto_failover || !s->instance->max_loss_default)
+		return;
+	if (has_value_other_than(s, "save", "") || has_value_other_than(s, NAME, "no"))
+		tune_note(t, s->name,
+		    "this cache saves its data, so svipd can wait for a master that stays off, rather than promote an older copy. With max-data-loss = off, it does not wait",
+		    "put that line into the vip block of svipd.conf, as in \"Change the configuration\" in OPERATE.md");
+}

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <net/if.h>
+#include <netdb.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -29,6 +30,30 @@ read_address(const char **at, char word[PATH_MAX], bool *is_optional)
 	if (*is_optional)
 		memmove(word, word + 1, strlen(word));
 	return word[0] != '\0';
+}
+
+static bool
+is_host_name(const char *word)
+{
+	struct svip_addr addr;
+
+	return strpbrk(word, ":*") == NULL && !svip_addr_parse(word, &addr);
+}
+
+/* For a name, Redis listens at its first IPv4 address (listenToPort() in server.c). */
+static bool
+resolve_address(const char *word, struct svip_addr *addr)
+{
+	struct addrinfo *all;
+	bool found;
+
+	if (!is_host_name(word))
+		return svip_addr_parse(word, addr);
+	if (getaddrinfo(word, NULL, &(struct addrinfo){ .ai_family = AF_INET }, &all) != 0)
+		return false;
+	found = svip_addr_from(all->ai_addr, addr);
+	freeaddrinfo(all);
+	return found;
 }
 
 /*
@@ -67,7 +92,7 @@ classify_address(const char *word, const struct set_instance *in, const struct s
 
 	if (strcmp(word, vip->family == 4 ? "*" : "::*") == 0)
 		return REACH_ALL;
-	if (!svip_addr_parse(word, &addr) || addr.family != vip->family)
+	if (!resolve_address(word, &addr) || addr.family != vip->family)
 		return REACH_OTHER_NETWORKS;
 	if (svip_addr_same(&addr, &any))
 		return REACH_ALL;
@@ -106,8 +131,12 @@ check_addresses_exist(const char *bind, const struct svip_addr *vip)
 	bool is_optional;
 
 	while (read_address(&bind, word, &is_optional)) {
+		bool is_known = resolve_address(word, &addr);
+
+		if (!is_known && is_host_name(word))
+			return text_of("it names %s, which has no IPv4 address", word);
 		/* The sysctl lets Redis bind any address of the VIP's family. */
-		if (is_optional || !svip_addr_parse(word, &addr) || addr.family == vip->family)
+		if (is_optional || !is_known || addr.family == vip->family)
 			continue;
 		if (!svip_addr_same(&addr, &any4) && !svip_addr_same(&addr, &any6) &&
 		    !has_address(NULL, &addr, &addr))
@@ -182,12 +211,12 @@ add_vip(struct tune *t, struct tune_server *s, struct bind *b, const struct set_
 		return;
 	if (s->pid == 0)
 		why = "it names single addresses, and the sysctl for the VIP is out of reach";
-	else if (reach == REACH_OTHER_NETWORKS)
+	else
+		why = check_addresses_exist(b->from, vip);
+	if (why == NULL && reach == REACH_OTHER_NETWORKS)
 		why = text_of(
 		    "it has no address of %s in the subnet of %s, so adding that would open Redis to another network",
 		    in->interface, text_addr(vip));
-	else
-		why = check_addresses_exist(b->from, vip);
 	if (why != NULL) {
 		if (s->pid != 0 || reach != REACH_NAMED)
 			tune_leave(t, s->name, "bind", why, BY_HAND);

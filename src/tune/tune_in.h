@@ -134,6 +134,8 @@ const char *tune_server_get(struct tune_server *, const char *name, const char *
 /* Returns a running setting that is a number, or -1. */
 long long tune_server_get_number(struct tune_server *, const char *name);
 const char *tune_server_set(struct tune_server *, const char *name, const char *value);
+/* Returns true unless CONFIG is renamed. Otherwise it records that all settings are left. */
+bool tune_server_has_config(struct tune *, struct tune_server *);
 /* Returns true if the login may change settings. Otherwise it records that this one is left. */
 bool tune_server_may_set(struct tune *, struct tune_server *, const char *name);
 /* Finds the user and the group of its process. Returns false if that has ended. */
@@ -217,6 +219,8 @@ struct tune_others tune_replicas_count_files(const struct tune *, struct tune_se
 void tune_aof_reserve(struct tune_server *);
 /* Turns the file on if the operator wants it, and notes what a power cut would lose. */
 void tune_aof(struct tune *, struct tune_server *);
+/* For a cache, in place of tune_aof(): notes if its saved data can delay a failover. */
+void tune_aof_note_cache(struct tune *, struct tune_server *);
 /* Call tune_unit() first. */
 void tune_redis(struct tune *, struct tune_server *);
 void tune_bind(struct tune *, struct tune_server *);

@@ -17,6 +17,7 @@
 #include "svipctl/field.h"
 #include "svipctl/units.h"
 #include "util/text.h"
+#include "wire/readiness_reply.h"
 
 /* ---- connections and replies ---- */
 
@@ -124,6 +125,21 @@ tune_server_set(struct tune_server *s, const char *name, const char *value)
 
 	freeReplyObject(reply);
 	return why;
+}
+
+bool
+tune_server_has_config(struct tune *t, struct tune_server *s)
+{
+	redisReply *reply = conn_command(&s->conn, "CONFIG GET port");
+	bool is_renamed = readiness_reply_unknown_command(reply);
+
+	freeReplyObject(reply);
+	if (is_renamed)
+		tune_leave(t, s->name, "CONFIG",
+		    "the command CONFIG is renamed, so tune can neither read nor change this server's settings",
+		    "forbid it with an ACL for your clients instead of rename-command, and restart this Redis; " TUNE_AGAIN
+		    ". Or apply \"Recommended settings\" in OPERATE.md by hand, which does not end this message");
+	return !is_renamed;
 }
 
 bool

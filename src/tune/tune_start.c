@@ -14,6 +14,7 @@
 #include "svipctl/redis_file.h"
 #include "svipctl/units.h"
 #include "util/text.h"
+#include "wire/readiness_reply.h"
 
 #define CORRECT_THAT "correct that; " TUNE_AGAIN
 
@@ -176,14 +177,38 @@ on_line(void *renamed, const char *line)
 		strcpy(renamed, word);
 }
 
+/*
+ * Without a unit, the command line is unknown, so this asks for what every version writes by
+ * itself. Redis rejects the number of arguments before it runs a command or tests a permission.
+ */
+static void
+ask_for_renamed_command(struct tune_server *s, char renamed[PATH_MAX])
+{
+	static const char *const malformed[] = { "SELECT", "MULTI x", "EXEC x", "DEL", "UNLINK",
+		"PEXPIREAT", "PERSIST", "SET", "RESTORE", "HSET", "HMSET", "HDEL", "LMOVE", "LPOP",
+		"RPOP", "RPOPLPUSH", "RPUSH", "SADD", "SREM", "ZADD", "ZPOPMAX", "ZPOPMIN", "XADD",
+		"XCLAIM", "XGROUP", "XSETID" };
+
+	for (size_t i = 0; i < sizeof(malformed) / sizeof(malformed[0]) && renamed[0] == '\0';
+	     i++) {
+		const char *line = malformed[i];
+		redisReply *reply = conn_command(&s->conn, line);
+
+		if (readiness_reply_unknown_command(reply))
+			(void)redis_file_read_word(&line, renamed);
+		freeReplyObject(reply);
+	}
+}
+
 static const char *
-check_commands(const struct tune_server *s, const char **next)
+check_commands(struct tune_server *s, const char **next)
 {
 	char renamed[PATH_MAX] = "", argument[PATH_MAX];
 
 	redis_conf_visit(s->file, &(struct redis_conf_visitor){ on_line, NULL, renamed });
 	if (units_find_option(s->unit, "rename-command", argument))
 		on_line(renamed, text_of("rename-command %s", argument));
+	ask_for_renamed_command(s, renamed);
 	*next =
 	    "forbid that command with an ACL for your clients instead of rename-command, and restart this Redis; " TUNE_AGAIN;
 	if (renamed[0] == '\0')

@@ -12,6 +12,7 @@ import certificates
 import netns
 import pytest
 from cluster import REDIS_LINES, SENTINEL_PORT, Instance, server, server_version
+from hostnames import by_names
 from netns import eventually
 from resp import Resp, pairs
 from tuning import (answer_prompt, append, call, conf, format_tune, get, isolate, list_changed, list_left,
@@ -135,6 +136,15 @@ def test_a_cache_gets_no_required_replica_and_no_word_on_persistence(make_cluste
     assert done.returncode == 0 and not re.search("append|power|snapshot|min-replicas", done.stdout), done
     assert get(c, "h1", "appendonly", *TUNED) == {**TUNED, "appendonly": "no", MIN_REPLICAS: "0"}
     assert run_tune(c, "h1", "--yes", "--cache", "--append-only").returncode == 2
+
+
+def test_a_cache_that_saves_its_data_is_told_of_max_data_loss(make_cluster):
+    c = start_servers(make_cluster)
+    for save, limit, is_told in ("3600 1", None, True), ("", None, False), ("3600 1", "off", False):
+        call(c, "h1", "CONFIG", "SET", "save", save)
+        c.write_config("h1", c.config(max_data_loss=limit))
+        done = run_tune(c, "h1", "--yes", "--cache")
+        assert done.returncode == 0 and ("max-data-loss = off" in " ".join(done.stdout.split())) == is_told, done
 
 
 def test_two_hosts_need_no_replica_and_only_the_own_sentinel_is_changed(make_cluster):
@@ -306,6 +316,24 @@ def test_a_narrow_bind_gets_the_vip_and_no_other_network(make_cluster, vip):
     assert "another network" in list_left(tune(c, "h3"))["bind"], "the VIP is routed to eth0"
     c.write_config("h3", c.config(client_check='"7000"'))
     assert tune(c, "h3")["tuned"] and vip not in get(c, "h3", "bind")["bind"], "a proxy has the VIP"
+
+
+def test_a_host_name_in_bind_counts_as_its_address(make_cluster, monkeypatch, tmp_path):
+    c = make_cluster(start=False, probe=False)
+    by_names(c, monkeypatch, tmp_path)
+    c.start(svipd=False)
+    narrow_bind(c, "h2", "h2.example 127.0.0.1")
+    assert "h2.example, which has no IPv4 address" in list_left(tune(c, "h2"))["bind"]
+    assert tune(c, "h2", before=f"mount --bind {tmp_path}/hosts /etc/hosts; ")["tuned"]
+    assert get(c, "h2", "bind") == {"bind": f"h2.example 127.0.0.1 -{VIP}"}
+    assert VIP in netns.run(c.hosts["h2"].ns, "ss", "-Hltn")
+
+
+def test_a_renamed_config_is_explained_once_and_the_sentinel_is_still_tuned(make_cluster):
+    c = start_servers(make_cluster, redis="rename-command CONFIG hidden\n")
+    result = tune(c, "h2", "--append-only")
+    [left] = result["left"]
+    assert "CONFIG is renamed" in left["detail"] and "failover-timeout" in list_changed(result)
 
 
 def test_root_writes_no_file_that_redis_could_not_write(make_cluster):

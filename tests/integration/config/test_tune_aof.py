@@ -204,6 +204,15 @@ def test_the_option_checks_a_file_that_is_on_already_like_a_new_one(make_cluster
     assert tune(c, "h1")["tuned"] and has_file(c, "h1")
 
 
+@pytest.mark.parametrize("name", ["select", "exec"])
+def test_a_command_that_only_the_command_line_renames_keeps_the_file_off(make_cluster, name):
+    c = start_servers(make_cluster, hosts=1)
+    c.kill_redis("h1")
+    c.start_redis("h1", before=["sh", "-c", f'exec "$@" --rename-command {name} other', "sh"])
+    wait_loaded(c, "h1")
+    assert f"{name.upper()} is renamed" in find_refusal(c, "h1")
+
+
 def test_a_default_user_that_is_restricted_but_not_yet_saved_keeps_the_file_off(make_cluster):
     """The next failover would save the rule."""
     c = start_servers(make_cluster, hosts=1)
