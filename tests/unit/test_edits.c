@@ -27,9 +27,11 @@ static int real_stderr;
 
 /* ---- the steps of an exchange ---- */
 
-/* Each hook gets the number of its call, from 1. */
+/* Gets the number of its call, from 1. */
+typedef void step_hook(int call);
+
 static struct {
-	void (*at_sync)(int), (*before_exchange)(int), (*after_exchange)(int);
+	step_hook *at_sync, *before_exchange, *after_exchange;
 	int syncs, exchanges, sync_error, exchange_error;
 } hook;
 
@@ -387,8 +389,7 @@ move_at_first_and_second(int call)
 static void
 a_change_at_any_step_prevails(void **state)
 {
-	void (**const steps[])(
-	    int) = { &hook.at_sync, &hook.before_exchange, &hook.after_exchange };
+	step_hook **const steps[] = { &hook.at_sync, &hook.before_exchange, &hook.after_exchange };
 
 	for (size_t i = 0; i < 2 * sizeof(steps) / sizeof(steps[0]); i++) {
 		bool moves = i % 2 == 0;

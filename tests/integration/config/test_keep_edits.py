@@ -15,11 +15,11 @@ import netns
 import pytest
 from cluster import program
 from netns import eventually
-from tuning import append, call, conf, get, restart, start_servers
+from tuning import append, call, conf, get, restart, start_servers, wait_loaded
 
 pytestmark = [pytest.mark.ci, pytest.mark.root]
 
-LINES = "user leaked on >known ~* &* +@all\nslowlog-max-len 1\n"
+LINES = "user leaked on >known ~* &* +@all\nacllog-max-len 1\n"
 KEPT, LOST = "kept an edit", "was not put back"
 
 
@@ -41,7 +41,7 @@ class Keeper:
     def read_stat(self) -> list[str]:
         return Path(f"/proc/{self.process.pid}/stat").read_text().rpartition(")")[2].split()
 
-    def edit(self, script: str = "s/^slowlog-max-len .*/slowlog-max-len 2/") -> None:
+    def edit(self, script: str = "s/^acllog-max-len .*/acllog-max-len 2/") -> None:
         subprocess.run(["sed", "-i", script, self.file], check=True)
         self.wait_idle()
 
@@ -109,13 +109,13 @@ def test_the_file_has_the_last_role_after_any_burst_of_moves(lone):
     keeper = keep()
     with c.redis("h1") as redis:
         for burst in range(60):
-            append(conf(c, "h1"), f"slowlog-max-len {burst}\n")
+            append(conf(c, "h1"), f"acllog-max-len {burst}\n")
             for port in range(7000, 7002 + burst % 3):
                 redis.call("REPLICAOF", "127.0.0.1", port + 10 * burst)
                 redis.call("CONFIG", "REWRITE")
             keeper.wait_idle()
             assert list_masters(c) == [str(port + 10 * burst)]
-            assert f"\nslowlog-max-len {burst}\n" in conf(c, "h1").read_text(), keeper.log.read_text()
+            assert f"\nacllog-max-len {burst}\n" in conf(c, "h1").read_text(), keeper.log.read_text()
 
 
 def test_a_stop_waits_for_the_work_that_is_due(lone):
@@ -127,7 +127,7 @@ def test_a_stop_waits_for_the_work_that_is_due(lone):
     keeper.process.terminate()
     keeper.process.send_signal(signal.SIGCONT)
     assert keeper.process.wait(30) == 0
-    assert "\nslowlog-max-len 2\n" in conf(c, "h1").read_text() and list_masters(c) == ["7001"]
+    assert "\nacllog-max-len 2\n" in conf(c, "h1").read_text() and list_masters(c) == ["7001"]
 
 
 def test_on_a_nearly_full_disk_redis_can_still_save_its_role(lone):
@@ -140,6 +140,7 @@ def test_on_a_nearly_full_disk_redis_can_still_save_its_role(lone):
     try:
         conf(c, "h1").write_text(f"{text}dir {c.dir}\n")
         c.start_redis("h1")
+        wait_loaded(c, "h1")
         keeper = keep()
         keeper.edit()
         move(c, "127.0.0.1", 7001)
@@ -165,7 +166,7 @@ def test_an_ordinary_user_keeps_an_acl_and_opens_no_file_of_root_to_others(lone)
     os.setxattr(file, acl, format_acl(4711))
     keeper = keep("setpriv", f"--reuid={user.pw_uid}", f"--regid={user.pw_gid}", "--clear-groups",
                   svipctl=shutil.copy(program("svipctl"), c.dir))
-    append(file, "slowlog-max-len 2\n")
+    append(file, "acllog-max-len 2\n")
     move(c, "127.0.0.1", 7001)
     keeper.wait_logged(KEPT)
     assert os.getxattr(file, acl) == format_acl(4711) and file.stat().st_uid == user.pw_uid
