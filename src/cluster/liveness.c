@@ -37,6 +37,12 @@ liveness_is_heard(const struct core *c, int node, svip_ms now)
 }
 
 bool
+liveness_is_unattended(const struct core *c, int node, svip_ms now)
+{
+	return node != c->conf.self && !liveness_is_heard(c, node, now);
+}
+
+bool
 liveness_is_missing(const struct core *c, int node, svip_ms now)
 {
 	return node != c->conf.self && !c->peer[node].leaving &&

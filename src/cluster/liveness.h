@@ -35,6 +35,12 @@ bool liveness_has_left(const struct core *, int node, svip_ms now);
  */
 bool liveness_is_heard(const struct core *, int node, svip_ms now);
 
+/*
+ * Returns true unless the node is this one, or is heard. It returns true for -1, because a Redis
+ * whose address identifies no node, as behind NAT, may be on any host.
+ */
+bool liveness_is_unattended(const struct core *, int node, svip_ms now);
+
 /* Returns true for a peer that was not heard within TIMING_NO_REPLY_MS, and announced no stop. */
 bool liveness_is_missing(const struct core *, int node, svip_ms now);
 

@@ -12,6 +12,7 @@
 #include "failover/failover_pace.h"
 #include "failover/remote_master.h"
 #include "failover/request.h"
+#include "guard.h"
 #include "history/loss_watch.h"
 #include "history/move_log.h"
 #include "history/outage_log.h"
@@ -42,6 +43,7 @@ struct master {
 	struct timeline observed;
 	struct surveyor *survey; /* NULL while there is none */
 	struct roster roster;
+	struct guard_settings guard;
 	svip_ms run_id_due; /* the earliest time for the next attempt to read the run id */
 	svip_ms login_due;  /* the next test login at the local Redis */
 	struct shown_certificates certificates;

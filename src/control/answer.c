@@ -14,6 +14,7 @@
 #include "config_check.h"
 #include "diagnosis/causes.h"
 #include "diagnosis/check.h"
+#include "diagnosis/pause_risk.h"
 #include "diagnosis/readiness_report.h"
 #include "diagnosis/why.h"
 #include "dispatch.h"
@@ -86,13 +87,17 @@ auto_failover(const struct ctl_request *r)
 {
 	const struct report *report = ipc_client_report(NULL);
 	bool pause = strcmp(r->arg[0], "pause") == 0;
-	const char *unheard = "";
+	const char *unheard = "", *risk;
 
+	if (r->n_args == 2 && strcmp(r->arg[1], "force") != 0)
+		return report_error("bad-request", "usage: auto-failover pause|resume [force]");
 	if (report == NULL)
 		return no_main_process();
 	if (!report->set->auto_failover)
 		return report_error("failed",
 		    "auto-failover is off on this node: it needs auto-failover = on in svipd.conf");
+	if (pause && r->n_args == 1 && (risk = pause_risk_find(report)) != NULL)
+		return report_error("pause-refused", risk);
 	for (int p = 0; p < report->set->n_nodes; p++) {
 		if (p != report->set->self && !core_peer_two_way(report->core, p, report->now))
 			unheard = text_of("%s %s", unheard, svip_addr_shown(&report->set->node[p]));

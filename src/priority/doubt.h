@@ -35,8 +35,7 @@ struct doubt_facts {
 	bool follows_other;         /* that replicates another node's Redis than the master */
 	bool within;                /* the samples prove that it is within the limit */
 	bool peer_doubts;
-	/* This node could check a master that returns empty, and in time (restart_remote.h). */
-	bool is_guarded;
+	bool is_guarded; /* the guard works (cluster/guard.h) */
 };
 
 /* Returns true if the Redis is the master, or has followed it since its own start. */

@@ -2,11 +2,10 @@
 /* Gathers the facts for priority/doubt.c. Must change nothing in Redis. */
 #include "doubt_watch.h"
 
-#include <stdlib.h>
 #include <string.h>
 
+#include "cluster/guard.h"
 #include "cluster/master.h"
-#include "cluster/recommendation.h"
 #include "cluster/target_share.h"
 #include "os/clock.h"
 #include "runtime/context.h"
@@ -17,7 +16,6 @@ enum {
 	 * A node reports its Redis several times a second, unless that is in step with its master.
 	 */
 	REPORT_VALID_MS = 2000,
-	SETTINGS_EVERY_MS = 2000,
 	STRANGER = SVIP_NODES_MAX,
 	COPIES = SVIP_NODES_MAX + 1,
 };
@@ -33,6 +31,8 @@ doubt_watch_resume(int instance, const struct doubt_note *note)
 {
 	watch_of(instance)->doubt.note = *note;
 	watch_of(instance)->at_start = note->past;
+	if (note->kind == DOUBT_SHARED)
+		guard_resume(instance);
 }
 
 void
@@ -70,44 +70,6 @@ doubt_watch_peer_waits(int instance)
 
 /* ---- the local Redis ---- */
 
-static void
-on_diskless(int instance, svip_ms asked, const char *value)
-{
-	watch_of(instance)->syncs_diskless = value != NULL && strcmp(value, "yes") == 0;
-}
-
-static void
-on_delay(int instance, svip_ms asked, const char *value)
-{
-	struct recommendation r =
-	    recommendation_get(context_get()->set, RECOMMENDED_DISKLESS_DELAY);
-
-	watch_of(instance)->delays_sync = value != NULL && strtoll(value, NULL, 10) >= r.least;
-}
-
-/* The master is away, and cannot be asked. The hosts are usually alike. */
-static void
-read_sync_settings(int instance, svip_ms now)
-{
-	struct redis_server *redis = context_get()->redis;
-
-	if (now < watch_of(instance)->settings_due)
-		return;
-	watch_of(instance)->settings_due = now + SETTINGS_EVERY_MS;
-	(void)redis_server_get_setting(redis, instance, "repl-diskless-sync", on_diskless);
-	(void)redis_server_get_setting(redis, instance, "repl-diskless-sync-delay", on_delay);
-	redis_server_poll(redis, instance);
-}
-
-/* A rebuilt master may lack svipd's ACL user, although the replicas can log in and copy it. */
-static bool
-has_own_user(int instance)
-{
-	const char *user = set_redis_auth(context_get()->set, slot_of(instance)->conf)->user;
-
-	return user[0] != '\0' && strcmp(user, "default") != 0;
-}
-
 /* An upstream that is on no node may be the master under another address. */
 static bool
 follows_other_node(const struct replication_info *info, const struct master_view *m)
@@ -133,11 +95,11 @@ doubt_watch_sample(int instance, const struct replication_info *info,
 		.follows_other = follows_other_node(info, &m),
 		.within = within,
 		.peer_doubts = !w->doubt.had_contact && is_doubt_offered(instance),
-		.is_guarded = w->syncs_diskless && w->delays_sync && !has_own_user(instance) };
+		.is_guarded = guard_judge(instance) == GUARD_WORKS };
 
 	doubt_judge(&w->doubt, &f);
-	if (doubt_may_share(&w->doubt, &f))
-		read_sync_settings(instance, m.now);
+	if (w->doubt.note.kind == DOUBT_SHARED || doubt_may_share(&w->doubt, &f))
+		guard_read_settings(instance, m.now);
 	doubt_watch_hear_replica(instance, m.core->conf.self, own);
 	if (!doubt_has_met_master(&f) && m.majority)
 		past_share_send(instance, &w->doubt.note.past);
@@ -226,6 +188,15 @@ read_copies(const struct master_view *m, struct doubt_copy copy[COPIES])
 		copy[STRANGER] = (struct doubt_copy){
 			.runs = true, .unblockable = true, .data.at.offset = stranger->listed_offset
 		};
+}
+
+bool
+doubt_watch_is_suspended(int instance)
+{
+	const struct master *m = master_of(instance);
+
+	return m->doubt.doubt.note.kind == DOUBT_SHARED && !m->max_loss.block.proven &&
+	       guard_judge(instance) != GUARD_WORKS;
 }
 
 void

@@ -15,9 +15,6 @@ struct doubt_watch {
 	struct doubt doubt;
 	struct dataset_past at_start; /* as the note of the previous process has it */
 	bool yields;
-	/* Whether the local Redis would send its data without a disk, and only after a delay. */
-	bool syncs_diskless, delays_sync;
-	svip_ms settings_due;
 	/* What each node has last said of its Redis. The last element is for one on no node. */
 	struct doubt_peer {
 		struct record_replica said;
@@ -45,6 +42,9 @@ bool doubt_watch_sample(
 /* These take a node's record, and the survey of a readiness check. */
 void doubt_watch_hear_replica(int instance, int node, const struct record_replica *);
 void doubt_watch_listed(int instance, const struct survey *);
+
+/* Returns true if only a shared doubt calls for a block, and the guard has ceased to work. */
+bool doubt_watch_is_suspended(int instance);
 
 /* Sets `yields`. A block that `is_proven` by samples is no mere doubt, and never yields. */
 void doubt_watch_update_yield(int instance, bool is_proven);

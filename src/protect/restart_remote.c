@@ -5,6 +5,7 @@
  */
 #include "restart_remote.h"
 
+#include "cluster/guard.h"
 #include "cluster/liveness.h"
 #include "cluster/master.h"
 #include "cluster/pause.h"
@@ -49,15 +50,6 @@ may_copy_master(int instance)
 {
 	return slot_of(instance)->redis.role != ROLE_UNKNOWN &&
 	       !redis_server_upstream(context_get()->redis, instance).linked;
-}
-
-static bool
-is_unattended(const struct master_view *m)
-{
-	int node = slot_of(m->instance)->trigger.node;
-
-	return node != -1 && node != m->core->conf.self &&
-	       !liveness_is_heard(m->core, node, m->now);
 }
 
 /*
@@ -111,7 +103,8 @@ restart_remote_watch(int instance, const struct svip_host *host)
 		return;
 
 	/* A check begins if the local Redis is in danger, and ends if the master's svipd runs. */
-	r->is_checked = permit_allows(PERMIT_AUTOMATIC) && is_unattended(&m) &&
+	r->is_checked = guard_judge(instance) != GUARD_OFF &&
+	                liveness_is_unattended(m.core, slot_of(instance)->trigger.node, m.now) &&
 	                (is_running(c) || (host != NULL && may_copy_master(instance)));
 	if (!r->is_checked) {
 		restart_remote_stop(instance);

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Says whether the guard works. Must not depend on which host has the master. */
+#include "guard.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "master.h"
+#include "recommendation.h"
+#include "runtime/context.h"
+#include "runtime/permit.h"
+
+enum { SETTINGS_EVERY_MS = 2000 };
+
+static void
+on_diskless(int instance, svip_ms asked, const char *value)
+{
+	if (value != NULL)
+		master_of(instance)->guard.syncs_diskless = strcmp(value, "yes") == 0;
+}
+
+static void
+on_delay(int instance, svip_ms asked, const char *value)
+{
+	struct recommendation r =
+	    recommendation_get(context_get()->set, RECOMMENDED_DISKLESS_DELAY);
+
+	if (value != NULL)
+		master_of(instance)->guard.delays_sync = strtoll(value, NULL, 10) >= r.least;
+}
+
+/* The master is away, and cannot be asked. The hosts are usually alike. */
+void
+guard_read_settings(int instance, svip_ms now)
+{
+	struct redis_server *redis = context_get()->redis;
+
+	if (now < master_of(instance)->guard.due)
+		return;
+	master_of(instance)->guard.due = now + SETTINGS_EVERY_MS;
+	(void)redis_server_get_setting(redis, instance, "repl-diskless-sync", on_diskless);
+	(void)redis_server_get_setting(redis, instance, "repl-diskless-sync-delay", on_delay);
+	redis_server_poll(redis, instance);
+}
+
+void
+guard_resume(int instance)
+{
+	master_of(instance)->guard.syncs_diskless = master_of(instance)->guard.delays_sync = true;
+	slot_of(instance)->auto_failover.history_has_holder = true;
+}
+
+/* A rebuilt master may lack svipd's ACL user, although the replicas can log in and copy it. */
+static bool
+has_own_user(int instance)
+{
+	const char *user = set_redis_auth(context_get()->set, slot_of(instance)->conf)->user;
+
+	return user[0] != '\0' && strcmp(user, "default") != 0;
+}
+
+enum guard_state
+guard_judge(int instance)
+{
+	const struct guard_settings *s = &master_of(instance)->guard;
+
+	/* Until the VIP has had a holder, the applications still use the master's own address. */
+	if (!permit_allows(PERMIT_AUTOMATIC) || !slot_had_holder(slot_of(instance)))
+		return GUARD_OFF;
+	if (!s->syncs_diskless || !s->delays_sync || has_own_user(instance))
+		return GUARD_WEAK;
+	return GUARD_WORKS;
+}
