@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Helps the operator to choose a replica where nothing ranks the copies. Must not call one the
- * best.
+ * Helps the operator to choose a replica where nothing ranks the copies. Must not suggest one.
  */
 #include <stdio.h>
 
@@ -16,9 +15,7 @@ choice_is_needed(const struct cause *c)
 const char *
 choice_get_force_options(const struct cause *c)
 {
-	if (!choice_is_needed(c))
-		return "--force";
-	return text_of("--force --to %s", text_addr(&c->set->node[c->slot->max_loss.best]));
+	return choice_is_needed(c) ? "--force --to HOST" : "--force";
 }
 
 const char *
@@ -33,9 +30,9 @@ choice_explain(const struct cause *c)
 		if (n->has_copy)
 			len += (size_t)snprintf(copies + len, sizeof(copies) - len, "%s%s %s",
 			    len > 0 ? ", " : "", svip_addr_shown(&c->set->node[p]),
-			    dataset_describe(n->keys, n->least_offset));
+			    dataset_describe(n->keys));
 	}
 	return text_of(
-	    "Nothing shows which replica has the most writes: %s. Name the one that has run last, for example",
+	    "Nothing shows which replica has the most writes: %s. Replace HOST with the one that has run last",
 	    copies);
 }

@@ -149,7 +149,7 @@ plan_blames_difference(const struct plan_facts *f, const struct plan *p)
 static int
 compare(const struct plan_facts *f, const struct replica *a, const struct replica *b)
 {
-	return dataset_compare(&a->data, &b->data, f->needed.replid);
+	return replica_compare_data(f->replica, f->n, a, b, f->needed.replid);
 }
 
 /* Returns true if some Redis could take the master over from a node that cannot hold the VIP. */
@@ -706,17 +706,14 @@ try_stricter_plan(const struct plan_facts *f, struct plan *p)
 	/* 1. No replica that may be promoted would be a worse master. */
 	if (worst < DIFFERENCE_WORSE)
 		return false;
-	/* 2. An unfit target was admitted for its writes, and only passes them on. */
-	if (f->replica[p->target].unfit != NULL)
-		return false;
 	stricter = *f;
 	stricter.tolerated = worst - 1;
 	stricter.handover_follows = false;
 	plan_by_data(&stricter, &better);
-	/* 3. Without the worse replicas there would be no failover. */
+	/* 2. Without the worse replicas there would be no failover. */
 	if (plan_outcomes(&better) == 0)
 		return false;
-	/* 4. Data comes first, once the offsets have settled. */
+	/* 3. Data comes first, once the offsets have settled. */
 	if (f->settled && compare(f, &f->replica[better.target], &f->replica[p->target]) < 0)
 		return false;
 	*p = better;

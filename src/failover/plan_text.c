@@ -115,8 +115,7 @@ passed_over_text(const struct plan_facts *f, const struct plan *p)
 static const char *
 copy_text(const struct replica *r)
 {
-	return text_of("%s %s", text_host(&r->listed.host),
-	    dataset_describe(r->data.keys, r->data.past.at.offset));
+	return text_of("%s %s", text_host(&r->listed.host), dataset_describe(r->data.keys));
 }
 
 const char *

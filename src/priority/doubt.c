@@ -108,23 +108,28 @@ doubt_judge(struct doubt *doubt, const struct doubt_facts *f)
 /* ---- the other copies ---- */
 
 /* A failover takes an empty replica only if there is no other, whatever its offset. */
-static int
-compare_copies(const struct dataset *a, const struct dataset *b)
+static void
+rank_copies(const struct doubt_copy *copy, int n, int rank[DOUBT_COPIES_MAX])
 {
-	int by_keys = dataset_has_keys(a) - dataset_has_keys(b);
+	static const struct dataset nothing;
+	const struct dataset *data[DOUBT_COPIES_MAX];
 
-	return by_keys != 0 ? by_keys : dataset_compare(a, b, 0);
+	for (int i = 0; i < n; i++) {
+		bool counts = copy[i].runs && copy[i].reported && dataset_has_keys(&copy[i].data);
+
+		data[i] = counts ? &copy[i].data : &nothing;
+	}
+	dataset_rank(data, n, 0, rank);
 }
 
 int
 doubt_find_best(const struct doubt_copy *copy, int n)
 {
-	int best = -1;
+	int rank[DOUBT_COPIES_MAX], best = -1;
 
+	rank_copies(copy, n, rank);
 	for (int i = 0; i < n; i++) {
-		if (!copy[i].runs || !copy[i].reported)
-			continue;
-		if (best == -1 || compare_copies(&copy[i].data, &copy[best].data) > 0)
+		if (copy[i].runs && copy[i].reported && (best == -1 || rank[i] > rank[best]))
 			best = i;
 	}
 	return best;
@@ -141,19 +146,23 @@ doubt_is_surely_best(const struct doubt_copy *copy, int n, int best)
 	return true;
 }
 
-/* Of a Redis without svipd, only a greater offset shows that it has more. */
+/* Unknown is not smaller. A Redis without svipd shows only its offset, and whether it has keys. */
 static bool
-has_more(const struct doubt_copy *other, const struct dataset *own)
+is_known_no_better(const struct doubt_copy *other, const struct dataset *own)
 {
+	uint64_t offset = other->data.at.offset;
+
 	if (other->reported)
-		return compare_copies(&other->data, own) > 0;
-	return other->data.at.offset > (own->at.offset ?: own->past.at.offset);
+		return dataset_can_rank(&other->data, own);
+	return other->data.keys == 0 ||
+	       (offset != 0 && offset <= (own->at.offset ?: own->past.at.offset));
 }
 
 bool
 doubt_must_yield(const struct doubt_copy *copy, int n, int own, const struct master_view *m)
 {
 	const struct dataset *data = &copy[own].data;
+	int rank[DOUBT_COPIES_MAX];
 	bool has_rival = false;
 
 	/* 1. A master that answers is not replaced. */
@@ -165,10 +174,12 @@ doubt_must_yield(const struct doubt_copy *copy, int n, int own, const struct mas
 		return false;
 
 	/* 3. Only the best copy yields, because Sentinel may choose among several by chance. */
+	rank_copies(copy, n, rank);
 	for (int i = 0; i < n; i++) {
 		if (i == own || !copy[i].runs)
 			continue;
-		if (has_more(&copy[i], data))
+		if (rank[i] > rank[own] ||
+		    (copy[i].unblockable && !is_known_no_better(&copy[i], data)))
 			return false;
 		has_rival |= copy[i].unblockable;
 	}

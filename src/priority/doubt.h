@@ -47,10 +47,12 @@ bool doubt_may_share(const struct doubt *, const struct doubt_facts *);
 /* Updates what is known of the Redis' past, and begins or ends the doubt. */
 void doubt_judge(struct doubt *, const struct doubt_facts *);
 
+enum { DOUBT_COPIES_MAX = SVIP_NODES_MAX + 1 };
+
 /* The Redis of a node, or one outside the cluster, while the master is away. */
 struct doubt_copy {
 	bool runs;
-	bool reported;    /* `data` is from its node; otherwise it has only Sentinel's offset */
+	bool reported;    /* `data` is from its node; otherwise it has only an offset and keys */
 	bool blocked;     /* its node has blocked it, or only yields */
 	bool unblockable; /* Sentinel could promote it, and no node is about to prevent that */
 	struct dataset data;

@@ -17,7 +17,7 @@ enum {
 	 */
 	REPORT_VALID_MS = 2000,
 	STRANGER = SVIP_NODES_MAX,
-	COPIES = SVIP_NODES_MAX + 1,
+	COPIES = DOUBT_COPIES_MAX,
 };
 
 static struct doubt_watch *
@@ -127,6 +127,8 @@ doubt_watch_listed(int instance, const struct survey *f)
 	for (const struct survey_sentinel *s = f->sentinel; s < f->sentinel + f->n_sentinels; s++) {
 		for (int i = 0; s->listed && i < s->n_replicas; i++) {
 			const struct replication_candidate *c = &s->replica[i];
+			const struct roster_entry *e =
+			    roster_find(&master_of(instance)->roster, &c->host);
 			int node = facts_node(f, &c->host);
 			struct doubt_peer *p = &w->peer[node == -1 ? STRANGER : node];
 
@@ -134,7 +136,9 @@ doubt_watch_listed(int instance, const struct survey *f)
 				continue;
 			p->promotable = true;
 			/* A replica that has no offset reports 1. */
-			p->listed_offset = c->offset > 1 ? c->offset : 0;
+			p->listed.at.offset = c->offset > 1 ? c->offset : 0;
+			p->listed.keys =
+			    e == NULL || !e->answer.answered || dataset_has_keys(&e->answer.data);
 		}
 	}
 }
@@ -153,9 +157,9 @@ read_node_copy(int instance, int node)
 {
 	const struct doubt_peer *p = &watch_of(instance)->peer[node];
 	const struct past_report report = past_share_get(instance, node);
-	struct doubt_copy copy = { .runs = p->promotable,
-		.unblockable = p->promotable,
-		.data.at.offset = p->listed_offset };
+	struct doubt_copy copy = {
+		.runs = p->promotable, .unblockable = p->promotable, .data = p->listed
+	};
 
 	if (p->said_at == 0 || clock_ms() - p->said_at > REPORT_VALID_MS)
 		return copy;
@@ -186,7 +190,7 @@ read_copies(const struct master_view *m, struct doubt_copy copy[COPIES])
 	if (stranger->promotable &&
 	    !has_peer_with(m->instance, TARGET_LOSS_DOUBT, TARGET_LOSS_BLOCKED))
 		copy[STRANGER] = (struct doubt_copy){
-			.runs = true, .unblockable = true, .data.at.offset = stranger->listed_offset
+			.runs = true, .unblockable = true, .data = stranger->listed
 		};
 }
 
@@ -227,8 +231,6 @@ doubt_watch_report(int instance, struct max_loss_status *status)
 		    copy[node].reported && (copy[node].blocked || copy[node].unblockable);
 		status->node[node].has_copy = copy[node].runs;
 		status->node[node].keys = copy[node].data.keys;
-		status->node[node].least_offset =
-		    copy[node].data.at.offset ?: copy[node].data.past.at.offset;
 	}
 	status->best = doubt_find_best(copy, COPIES);
 	status->unranked = status->best != -1 && !doubt_is_surely_best(copy, COPIES, status->best);

@@ -19,8 +19,8 @@ struct doubt_watch {
 	struct doubt_peer {
 		struct record_replica said;
 		svip_ms said_at;
-		bool promotable; /* by Sentinel's list, at the last readiness check */
-		uint64_t listed_offset;
+		bool promotable;       /* by Sentinel's list, at the last readiness check */
+		struct dataset listed; /* `keys` is 0 if it has answered that it is empty */
 	} peer[SVIP_NODES_MAX + 1];
 };
 

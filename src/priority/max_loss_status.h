@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * What each node reports about max-data-loss and its own Redis (priority/max_loss_watch.c). Plain
- * data, which is kept up to date only while there is a limit.
+ * data, which is all zero while there is no limit.
  */
 #ifndef PRIORITY_MAX_LOSS_STATUS_H
 #define PRIORITY_MAX_LOSS_STATUS_H
@@ -39,7 +39,7 @@ struct max_loss_status {
 		bool shared; /* with `doubts`: it was another node */
 		/* With `master_down`: that Redis has been compared with the others. */
 		bool has_copy;
-		uint64_t keys, least_offset; /* of that copy; the offset is 0 if unknown */
+		uint64_t keys; /* of that copy */
 		/*
 		 * That Redis has just started, and most are blocked until they have synchronised.
 		 */

@@ -224,7 +224,7 @@ find_replacement(const struct restart_check *c, const struct survey *f)
 		if (!could_be_promoted(c->instance, f, &a->listed.host) ||
 		    judge_by_replica(c, a) != DATASET_LOST || was_started_first(c, a))
 			continue;
-		if (best == NULL || dataset_compare(&a->data, &best->data, 0) > 0)
+		if (best == NULL || replica_compare_data(f->answer, f->n_answers, a, best, 0) > 0)
 			best = a;
 	}
 	return best;
@@ -237,7 +237,7 @@ find_better_loading(
 {
 	for (const struct replica *a = f->answer; a < f->answer + f->n_answers; a++) {
 		if (could_be_promoted(c->instance, f, &a->listed.host) && is_loading(c, a) &&
-		    (best == NULL || dataset_compare(&a->data, &best->data, 0) > 0))
+		    (best == NULL || replica_compare_data(f->answer, f->n_answers, a, best, 0) > 0))
 			return a;
 	}
 	return NULL;

@@ -33,6 +33,16 @@ empty_master(void)
 	restart.now.started_empty = true;
 }
 
+/* The master persists nothing, and the replica has started from its append-only file. */
+static void
+load_old_dump(void)
+{
+	load_snapshot(500);
+	restart.is_cache = true;
+	restart.needed.replid = 0;
+	copy = (struct dataset){ .keys = 9, .aof = true, .follows_master = true };
+}
+
 TABLE(dataset_judge_restart, start, dataset_judge_restart(&restart, &copy))
 {
 	ROW(1, "the replica is empty", copy.keys = 0, result == DATASET_NO_LOSS);
@@ -45,6 +55,8 @@ TABLE(dataset_judge_restart, start, dataset_judge_restart(&restart, &copy))
 	    result == DATASET_NO_LOSS);
 	ROW(2, "an append-only file goes beyond its snapshot",
 	    (load_snapshot(899), restart.now.aof = true), result == DATASET_NO_LOSS);
+	ROW(2, "it is the dump of an old full copy", load_old_dump(), result == DATASET_LOST);
+	ROW(3, "an append-only file is newer than that", load_old_dump(), result == DATASET_LOST);
 	ROW(3, "the master is empty, and the replica lagged", (empty_master(), copy.at.offset--),
 	    result == DATASET_LOST);
 	ROW(4, "its append-only file was in use", restart.now.aof = true,
@@ -95,7 +107,7 @@ note_epochs(uint64_t of_one, uint64_t of_other)
 	other.past = (struct dataset_past){ .knows_epoch = true, .epoch = of_other };
 }
 
-TABLE(dataset_compare, start_two_copies, dataset_compare(&one, &other, OLD_LINEAGE))
+TABLE(weigh_evidence, start_two_copies, weigh_evidence(&one, &other, OLD_LINEAGE))
 {
 	ROW(1, "its note has the greater offset", note_offsets(901, 900), result > 0);
 	ROW(1, "its note has the earlier epoch", note_epochs(6, 7), result < 0);
@@ -106,12 +118,8 @@ TABLE(dataset_compare, start_two_copies, dataset_compare(&one, &other, OLD_LINEA
 	    (load_snapshots(5, 900), one.at.replid = OLD_LINEAGE), result > 0);
 	ROW(3, "the other is empty", other.keys = 0, result > 0);
 	ROW(3, "it is empty", one.keys = 0, result < 0);
-	ROW(3, "its host was stopped, and the other has crashed", one.past.at.replid = OLD_LINEAGE,
-	    result < 0);
-	ROW(3, "only it has an offset", load_snapshots(900, 0), result > 0);
-	ROW(3, "only the other has one", load_snapshots(0, 900), result < 0);
-	ROW(4, "it has no offset", diverge(0, 900), result < 0);
-	ROW(4, "the other has none", (diverge(900, 0), one.unlinked_s = 99), result > 0);
+	ROW(3, "only it has an offset", diverge(900, 0), result == 0);
+	ROW(3, "only the other has one", diverge(0, 900), result == 0);
 	ROW(4, "they share a lineage", (diverge(899, 900), one.at.replid = OTHER_LINEAGE),
 	    result < 0);
 	ROW(4, "both have loaded snapshots", load_snapshots(901, 900), result > 0);

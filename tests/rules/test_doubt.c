@@ -45,6 +45,18 @@ make_noted_copy(uint64_t epoch, uint64_t offset)
 		    .past = { .knows_epoch = true, .epoch = epoch, .at = { LINEAGE, offset } } } };
 }
 
+/* Its note is from the same epoch, but the master has restarted between the two stops. */
+static struct doubt_copy
+make_unranked_copy(bool unblockable)
+{
+	struct doubt_copy copy = make_noted_copy(EPOCH, 500);
+
+	copy.data.past.at.replid = LINEAGE + 2;
+	copy.data.keys++;
+	copy.unblockable = unblockable;
+	return copy;
+}
+
 /* The master is away. A former master is loading its older data, so that nobody can block it. */
 static void
 start_with_rival(void)
@@ -60,7 +72,7 @@ static void
 lose_rivals_svipd(uint64_t listed_offset)
 {
 	copies[RIVAL] = (struct doubt_copy){
-		.runs = true, .unblockable = true, .data.at.offset = listed_offset
+		.runs = true, .unblockable = true, .data = { .at.offset = listed_offset, .keys = 1 }
 	};
 }
 
@@ -76,7 +88,12 @@ TABLE(doubt_must_yield, start_with_rival, doubt_must_yield(copies, COPIES, OWN, 
 	ROW(3, "that copy is down",
 	    (copies[THIRD] = make_noted_copy(EPOCH, 901), copies[THIRD].runs = false), result);
 	ROW(3, "a Redis without svipd has got further", lose_rivals_svipd(901), !result);
-	ROW(3, "it shows no offset", lose_rivals_svipd(0), result);
+	ROW(3, "it has got as far", lose_rivals_svipd(900), result);
+	ROW(3, "it shows no offset", lose_rivals_svipd(0), !result);
+	ROW(3, "it shows that it is empty", (lose_rivals_svipd(0), copies[RIVAL].data.keys = 0),
+	    result);
+	ROW(3, "nothing ranks the other copy", copies[RIVAL] = make_unranked_copy(true), !result);
+	ROW(3, "such a copy is blocked", copies[THIRD] = make_unranked_copy(false), result);
 	ROW(3, "only its own Redis cannot be blocked",
 	    (copies[OWN].unblockable = true, copies[RIVAL].unblockable = false), !result);
 	ROW(4, "Sentinel could promote the former master", USUAL, result);

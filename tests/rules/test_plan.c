@@ -275,31 +275,14 @@ start_with_worse(void)
 	first->differs = DIFFERENCE_WORSE;
 }
 
-/*
- * The first replica is unfit, but has more writes than the second. A third has another lineage, and
- * the master's is unknown, so no comparison shows that the third has fewer.
- */
-static void
-admit_unfit_beside_stranger(void)
-{
-	add_replica((struct svip_host){ "10.0.0.14", 6379 })->data.at.replid = OTHER_LINEAGE;
-	set_offset(first, 950);
-	set_offset(second, 850);
-	first->unfit = "maintenance";
-	facts.needed = (struct position){ 0 };
-	facts.any_offset = facts.handover_follows = true;
-}
-
 TABLE(try_stricter_plan, start_with_worse,
     (plan_by_data(&facts, &plan), try_stricter_plan(&facts, &plan)))
 {
 	ROW(1, "the difference is harmless", first->differs = DIFFERENCE_WARNING, !result);
-	ROW(2, "the target is unfit", admit_unfit_beside_stranger(), !result && plan.target == 0);
-	ROW(2, "it is fit", USUAL, result && plan.verdict == PLAN_STEER && plan.target == 1);
-	ROW(3, "Sentinel cannot be steered to the other", second->steerable = false, !result);
-	ROW(4, "the other has fewer writes", set_offset(second, 850), !result && plan.target == 0);
-	ROW(4, "the other has just as many", USUAL, result && plan.target == 1);
-	ROW(4, "the other lags behind a live master",
+	ROW(2, "Sentinel cannot be steered to the other", second->steerable = false, !result);
+	ROW(3, "the other has fewer writes", set_offset(second, 850), !result && plan.target == 0);
+	ROW(3, "the other has just as many", USUAL, result && plan.target == 1);
+	ROW(3, "the other lags behind a live master",
 	    (set_offset(second, 850), facts.settled = facts.data_first = false),
 	    result && plan.target == 1);
 }
