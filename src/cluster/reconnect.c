@@ -17,7 +17,10 @@ reconnect_choose(int instance)
 	bool protected = d->slot[instance].protect.named &&
 	                 clock_ms() - d->slot[instance].protect.in_touch <
 	                     2 * (svip_ms)d->slot[instance].protect.down_after_ms;
+	/* A restart ends a block, and Sentinel may promote that replica until it is set again. */
+	bool blocked = d->slot[instance].max_loss.node[d->core.conf.self].blocked;
 
 	redis_server_eager(d->redis, instance,
-	    protected || (d->set->expedite_ms > 0 && (context_holds(instance) || awaited)));
+	    protected || blocked ||
+	        (d->set->expedite_ms > 0 && (context_holds(instance) || awaited)));
 }

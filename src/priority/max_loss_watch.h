@@ -17,9 +17,8 @@
 
 struct max_loss_watch {
 	struct max_loss_block block;
-	struct record_replica own;   /* from the last INFO */
-	svip_ms shared;              /* when the peers were last sent that */
-	enum durability master_disk; /* what the master was last known to persist */
+	struct record_replica own; /* from the last INFO */
+	svip_ms shared;            /* when the peers were last sent that */
 	struct max_loss_snapshot snapshot;
 	bool was_unblocked;
 	bool refused; /* Redis has answered the last INFO with an error */

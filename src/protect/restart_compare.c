@@ -2,6 +2,7 @@
 /* Compares a restarted master with its replicas. Must distrust it only for a replica that
  * Sentinel could promote. */
 #include "cluster/master.h"
+#include "cluster/persistence.h"
 #include "cluster/survey.h"
 #include "os/clock.h"
 #include "os/log.h"
@@ -51,10 +52,7 @@ could_be_promoted(int instance, const struct survey *f, const struct svip_host *
 bool
 restart_is_cache(const struct restart_check *c)
 {
-	const struct redis_record *record =
-	    slot_master_record(slot_of(c->instance), !c->remote, c->master);
-
-	return redis_record_durability(record) == DURABILITY_NOTHING;
+	return persistence_judge(c->instance, !c->remote, c->master) == PERSISTENCE_NONE;
 }
 
 bool
