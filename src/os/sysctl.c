@@ -3,15 +3,14 @@
 #include "sysctl.h"
 
 #include <fcntl.h>
-#include <inttypes.h>
 #include <net/if.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-static void
-read_start(const char *path, char *out, size_t size)
+void
+sysctl_read(const char *path, char *out, size_t size)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 	ssize_t n = fd != -1 ? read(fd, out, size - 1) : -1;
@@ -19,27 +18,7 @@ read_start(const char *path, char *out, size_t size)
 	if (fd != -1)
 		close(fd);
 	out[n > 0 ? n : 0] = '\0';
-}
-
-void
-sysctl_read(const char *path, char *out, size_t size)
-{
-	read_start(path, out, size);
 	out[strcspn(out, "\n")] = '\0';
-}
-
-/* These are the first three lines since Linux 3.14 (meminfo_proc_show() in fs/proc/meminfo.c). */
-void
-sysctl_read_memory(uint64_t *total, uint64_t *available)
-{
-	char text[128];
-
-	read_start("/proc/meminfo", text, sizeof(text));
-	if (sscanf(text, "MemTotal: %" SCNu64 " kB MemFree: %*s kB MemAvailable: %" SCNu64, total,
-	        available) != 2)
-		*total = *available = 0;
-	*total *= 1024;
-	*available *= 1024;
 }
 
 /* Returns the number in the file, or 0 if it cannot be read. */

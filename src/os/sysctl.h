@@ -8,13 +8,9 @@
 
 #include <stdbool.h>
 #include <stddef.h>
-#include <stdint.h>
 
 /* Reads the file's first line into out, truncated to fit. Stores "" if the file is unreadable. */
 void sysctl_read(const char *path, char *out, size_t size);
-
-/* Gets the host's memory in bytes, and how much of it is available. Both are 0 if unknown. */
-void sysctl_read_memory(uint64_t *total, uint64_t *available);
 
 /*
  * The values of the sysctl arp_ignore with which the kernel may not answer ARP requests for a

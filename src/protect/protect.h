@@ -7,7 +7,7 @@
  * acknowledges from then on is lost. A pause has a limit: Sentinel's pings wait behind its paused
  * PUBLISH, and must not be what makes it fail over. There are two exceptions, in which the master
  * may be replaced at any time: while this node is cut off, and during a failover that svipd has
- * requested and cannot cancel. The pause of a cut ends at once if memory runs short.
+ * requested and cannot cancel. The pause of a cut ends at once if it takes too much memory.
  */
 #ifndef PROTECT_PROTECT_H
 #define PROTECT_PROTECT_H
@@ -47,12 +47,12 @@ struct protect_facts {
 	const struct tracker *tracker;
 };
 
-/* The memory of a paused Redis, in bytes. A limit is 0 if there is none, or if it is unknown. */
+/* The memory of a paused Redis, in bytes. */
 struct protect_memory {
 	uint64_t used;
 	uint64_t clients;   /* its number of connections */
-	uint64_t evicts_at; /* its maxmemory, if its policy evicts keys */
-	uint64_t host_total, host_available;
+	uint64_t waiting;   /* those that are blocked, as by the pause */
+	uint64_t evicts_at; /* its maxmemory if its policy evicts keys, and otherwise 0 */
 };
 
 /* The state for pausing and demoting one instance's local master. All zero at first. */
@@ -86,9 +86,8 @@ struct protect {
 
 	/* During PROTECT_ALONE: */
 	svip_ms memory_asked;
-	uint64_t used_at_first; /* the memory that Redis used when this pause began; 0: unknown */
-	uint64_t clients_at_first;
-	bool lacks_memory; /* the commands that wait in it have brought a limit near */
+	struct protect_memory first_memory; /* when this pause began; `used` is 0 if unknown */
+	bool lacks_memory;                  /* the commands that wait in it take too much */
 };
 
 enum protect_action {

@@ -7,7 +7,6 @@
 #include "failover/failover.h"
 #include "os/clock.h"
 #include "os/log.h"
-#include "os/sysctl.h"
 #include "redis/redis_server.h"
 #include "redis/sentinel.h"
 #include "repoint.h"
@@ -63,12 +62,12 @@ on_memory(int instance, const struct readiness_writes *info)
 {
 	struct protect_memory m = { .used = info->used_memory,
 		.clients = info->clients,
+		.waiting = info->blocked_clients,
 		.evicts_at = info->noeviction ? 0 : info->maxmemory };
 
-	sysctl_read_memory(&m.host_total, &m.host_available);
 	if (protect_note_memory(&slot_of(instance)->protect, &m))
 		log_warning(
-		    "%s: the commands that wait in the pause have nearly filled Redis' maxmemory or the host's memory: ending the pause; if the master has been replaced, later writes here are lost",
+		    "%s: the commands that wait in the pause take too much of Redis' memory: ending the pause; if the master has been replaced, later writes here are lost",
 		    slot_of(instance)->name);
 }
 

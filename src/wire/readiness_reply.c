@@ -117,6 +117,7 @@ readiness_reply_writes(const struct redisReply *r, struct readiness_writes *out)
 		{ "evicted_keys", &out->evicted },
 		{ "unexpected_error_replies", &out->rejected },
 		{ "connected_clients", &out->clients },
+		{ "blocked_clients", &out->blocked_clients },
 		{ "maxclients", &out->maxclients },
 		{ "server_time_usec", &out->time_us },
 		{ "tcp_port", &out->port },

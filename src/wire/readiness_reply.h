@@ -44,7 +44,7 @@ struct readiness_writes {
 	uint64_t failed_logins;
 	/* Redis' own FAILOVER command is under way: it pauses writes, and refuses REPLICAOF. */
 	bool in_failover;
-	uint64_t clients, maxclients;
+	uint64_t clients, blocked_clients, maxclients;
 	uint64_t time_us; /* its wall clock; Redis 6.2 and later */
 	uint64_t port;    /* on which it listens; its TLS port only if it has no other */
 };

@@ -82,14 +82,6 @@ fence_open_ports(int instance, const struct svip_ports *ports)
 		world_record("host.%c opens the TLS port", 'A' + this_host);
 }
 
-/* The host's Redis is all that uses its memory. */
-void
-sysctl_read_memory(uint64_t *total, uint64_t *available)
-{
-	*total = (uint64_t)HERE->memory;
-	*available = (uint64_t)MAX(HERE->memory - fake_redis_memory(&world->redis[this_host]), 0);
-}
-
 /* No story outlives the machine, so nothing has to reach the disk. */
 int
 fsync(int fd)

@@ -245,31 +245,33 @@ pause_for_lost_peers(void)
 	run(2000);
 }
 
-/* at 0: Redis would evict keys; 1: the host runs out of memory. */
-SWEEP_BY(a_long_pause_ends_when_the_waiting_commands_fill_the_memory, 0, 1, 1)
+/* at 0: Redis would evict keys; 1: it has no limit that svipd could know. */
+SWEEP_BY(a_long_pause_ends_when_the_waiting_commands_take_too_much, 0, 1, 1)
 {
 	start();
 	world->redis[A].evicts = at == 0;
-	*(at == 0 ? &world->redis[A].maxmemory : &world->host[A].memory) = 100 * MB;
+	world->redis[A].maxmemory = at == 0 ? 14 * MB : 0;
 	pause_for_lost_peers();
-	world->redis[A].client_buffers = 50 * MB;
+	world->redis[A].client_buffers = (at == 0 ? 5 : 15) * MB;
 	run(at * 30000 + 2000);
 	never(RESUMED);
-	world->redis[A].client_buffers = 93 * MB;
+	world->redis[A].client_buffers = (at == 0 ? 9 : 18) * MB;
 	expect(1500, RESUMED);
-	CHECK(count("have nearly filled") == 1 && world->redis[A].evicted == 0);
+	CHECK(count("take too much") == 1 && world->redis[A].evicted == 0);
 }
 
-/* at 0: a full cache gets more connections; 1: Redis refuses writes instead of evicting keys. */
-SWEEP_BY(a_long_pause_goes_on_if_it_costs_no_keys, 0, 1, 1)
+/* Each connection of a pool waits with one small command. at 0: they are new; 1: they were idle. */
+SWEEP_BY(a_long_pause_goes_on_beside_a_pool, 0, 1, 1)
 {
 	start();
-	world->redis[A].evicts = at == 0;
+	world->redis[A].evicts = true;
 	world->redis[A].maxmemory = 100 * MB;
-	world->redis[A].client_buffers = at == 0 ? 93 * MB : 0;
+	world->redis[A].client_buffers = 93 * MB;
+	world->redis[A].clients += at * 1000;
 	pause_for_lost_peers();
-	world->redis[A].client_buffers = at == 0 ? 93 * MB + 300 * 42000 : 95 * MB;
-	world->redis[A].clients += at == 0 ? 300 : 0;
+	world->redis[A].client_buffers += 1000 * 42000;
+	world->redis[A].clients += (1 - at) * 1000;
+	world->redis[A].blocked_clients = 1000;
 	run(30000);
 	never(RESUMED);
 }

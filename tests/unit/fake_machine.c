@@ -170,12 +170,6 @@ sysctl_read(const char *path, char *out, size_t size)
 	snprintf(out, size, "00000000-0000-4000-8000-000000000000");
 }
 
-WEAK void
-sysctl_read_memory(uint64_t *total, uint64_t *available)
-{
-	*total = *available = 0;
-}
-
 WEAK int
 sysctl_arp_ignore(const char *interface)
 {
