@@ -444,6 +444,16 @@ rtnl_routes(struct rtnl_route_request *o, int n, bool add)
 
 /* Waits for the kernel's RTNL lock by deleting an address that does not exist. */
 int
+rtnl_probe_neighbour(const struct rtnl_neighbour *n)
+{
+	struct request r = { .first = ++nl.seq, .n = 1 };
+	int rc = ask(nl.ask, &r, rtnl_put_neighbour_probe(request_buf, r.first, n));
+
+	/* The kernel answers EINVAL if the entry has lost its MAC address (__neigh_update()). */
+	return rc == -ENOENT || rc == -ENODEV || rc == -EINVAL ? 0 : rc;
+}
+
+int
 rtnl_wait(void *ctx)
 {
 	static const struct rtnl_address nobodys = { .ifindex = 1, .addr = { 4, 32, { 0 } } };

@@ -85,6 +85,9 @@ struct rtnl_route_request {
 /* Adds or deletes n routes, in this order. */
 void rtnl_routes(struct rtnl_route_request *, int n, bool add);
 
+/* Has the kernel probe an entry. Returns 0, also if that has gone meanwhile, or -errno. */
+int rtnl_probe_neighbour(const struct rtnl_neighbour *);
+
 /* A work function that waits for the kernel's RTNL lock, and changes nothing. */
 int rtnl_wait(void *);
 

@@ -170,6 +170,19 @@ rtnl_put_promotes(void *out, uint32_t seq, int ifindex, bool promotes)
 }
 
 size_t
+rtnl_put_neighbour_probe(void *out, uint32_t seq, const struct rtnl_neighbour *n)
+{
+	/* Without NLM_F_REPLACE, the kernel leaves the flag NTF_ROUTER alone (neigh_add()). */
+	const struct ndmsg nd = { .ndm_family = n->addr.family == 4 ? AF_INET : AF_INET6,
+		.ndm_ifindex = n->ifindex,
+		.ndm_state = NUD_PROBE };
+	struct nlmsghdr *nlh = nl_put(out, RTM_NEWNEIGH, NLM_F_ACK, seq, &nd, sizeof(nd));
+
+	mnl_attr_put(nlh, NDA_DST, svip_addr_len(&n->addr), n->addr.bytes);
+	return nlh->nlmsg_len;
+}
+
+size_t
 rtnl_put_dump(void *out, uint32_t seq, uint16_t type)
 {
 	const struct rtgenmsg all = { .rtgen_family = AF_UNSPEC };
@@ -293,6 +306,16 @@ read_link(const struct nlmsghdr *nlh, struct rtnl_info *info)
 	return true;
 }
 
+/* The attributes are NDA_PROTOCOL and NDA_FLAGS_EXT, which older headers lack. */
+static bool
+is_managed(const struct ndmsg *nd, const struct nlattr *const *attr)
+{
+	enum { ATTR_PROTOCOL = 12, ATTR_FLAGS_EXT = 15 };
+
+	return (nd->ndm_flags & NTF_EXT_LEARNED) != 0 || attr[ATTR_PROTOCOL] != NULL ||
+	       attr[ATTR_FLAGS_EXT] != NULL;
+}
+
 static bool
 read_neighbour(const struct nlmsghdr *nlh, struct rtnl_neighbour *n)
 {
@@ -303,6 +326,7 @@ read_neighbour(const struct nlmsghdr *nlh, struct rtnl_neighbour *n)
 		return false;
 	n->ifindex = nd->ndm_ifindex;
 	n->state = nd->ndm_state;
+	n->is_managed = is_managed(nd, attr);
 	n->addr.family = family_of(nd->ndm_family); /* 0 for AF_BRIDGE entries */
 	if (n->addr.family != 0)
 		nl_get(attr[NDA_DST], n->addr.bytes, svip_addr_len(&n->addr));

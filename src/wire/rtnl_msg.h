@@ -41,6 +41,7 @@ struct rtnl_neighbour {
 	int ifindex;
 	struct svip_addr addr; /* family 0: neither IPv4 nor IPv6 */
 	uint16_t state;        /* NUD_* */
+	bool is_managed; /* another program has added it, or has the kernel keep it resolved */
 	bool has_mac;
 	uint8_t mac[6];
 };
@@ -99,6 +100,9 @@ size_t rtnl_put_route(void *out, uint32_t seq, bool add, const struct svip_route
  * address also removes its others.
  */
 size_t rtnl_put_promotes(void *out, uint32_t seq, int ifindex, bool promotes);
+
+/* Builds a request to put an existing entry into the state NUD_PROBE. It keeps its MAC address. */
+size_t rtnl_put_neighbour_probe(void *out, uint32_t seq, const struct rtnl_neighbour *);
 
 /* Builds a request to dump all addresses (RTM_GETADDR) or all links (RTM_GETLINK). */
 size_t rtnl_put_dump(void *out, uint32_t seq, uint16_t type);

@@ -85,6 +85,12 @@ rtnl_do(struct rtnl_work *w)
 		w->ended(w->ctx, rc);
 }
 
+void
+rtnl_do_later(struct rtnl_work *w)
+{
+	rtnl_do(w);
+}
+
 /* ---- the address ---- */
 
 int

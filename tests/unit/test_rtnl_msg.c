@@ -542,6 +542,48 @@ a_neighbour_has_an_address_a_state_and_perhaps_a_mac(void **state)
 	}
 }
 
+static void
+a_probe_names_only_the_entry_and_its_new_state(void **state)
+{
+	for (uint8_t family = 4; family <= 6; family += 2) {
+		const struct rtnl_neighbour entry = { .ifindex = 5,
+			.addr = { .family = family, .bytes = { 10, 0, 0, 7 } } };
+		char buf[RTNL_MSG_MAX] __attribute__((aligned(8)));
+		size_t len = rtnl_put_neighbour_probe(buf, 3, &entry);
+
+		assert_int_equal(((struct nlmsghdr *)buf)->nlmsg_flags, NLM_F_REQUEST | NLM_F_ACK);
+		assert_true(rtnl_parse(buf, len, see, NULL));
+		assert_int_equal(seen.neighbour.ifindex, 5);
+		assert_int_equal(seen.neighbour.state, NUD_PROBE);
+		assert_int_equal(seen.neighbour.addr.family, family);
+		assert_memory_equal(seen.neighbour.addr.bytes, entry.addr.bytes, 16);
+		assert_false(seen.neighbour.has_mac || seen.neighbour.is_managed);
+	}
+}
+
+static void
+an_entry_that_another_program_has_marked_is_managed(void **state)
+{
+	enum { PROTOCOL = 12, FLAGS_EXT = 15 };
+	static const struct {
+		uint8_t flags;
+		uint16_t attribute;
+		bool is_managed;
+	} cases[] = { { NTF_ROUTER, NDA_PROBES, false }, { NTF_EXT_LEARNED, NDA_PROBES, true },
+		{ 0, PROTOCOL, true }, { 0, FLAGS_EXT, true } };
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		char buf[RTNL_MSG_MAX] __attribute__((aligned(8)));
+		size_t len = message(buf, RTM_NEWNEIGH, sizeof(struct ndmsg));
+		struct ndmsg *nd = (void *)(buf + NLMSG_HDRLEN);
+
+		nd->ndm_flags = cases[i].flags;
+		len = add_attr(buf, len, cases[i].attribute, &(uint32_t){ 1 }, sizeof(uint32_t));
+		assert_true(rtnl_parse(buf, len, see, NULL));
+		assert_int_equal(seen.neighbour.is_managed, cases[i].is_managed);
+	}
+}
+
 /* A route's message without attributes; returns its length. */
 static size_t
 route(char *buf, uint8_t family)
@@ -931,6 +973,8 @@ main(void)
 		cmocka_unit_test(an_address_is_read_from_what_is_told_of_it),
 		cmocka_unit_test(neighbours_and_routes_are_asked_for_one_family_and_link),
 		cmocka_unit_test(a_neighbour_has_an_address_a_state_and_perhaps_a_mac),
+		cmocka_unit_test(a_probe_names_only_the_entry_and_its_new_state),
+		cmocka_unit_test(an_entry_that_another_program_has_marked_is_managed),
 		cmocka_unit_test(a_default_route_is_told_from_others),
 		cmocka_unit_test(a_route_has_one_gateway_or_none),
 		cmocka_unit_test(each_hop_of_a_route_is_read_and_no_more_than_there_is_room),
