@@ -166,7 +166,95 @@ STORY(an_old_note_of_an_empty_master_does_not_excuse_the_loss_of_its_files)
 	CHECK(master() != A && fake_redis_last(&world->redis[master()])->keys != 0);
 }
 
+/* ---- a pause turns the guard off ---- */
+
+STORY(a_pause_is_refused_while_blocked_replicas_depend_on_the_guard)
+{
+	start(.before = aof_everywhere);
+	go_down_in_turn(shut_down, power_off, power_off);
+	boot_standbys();
+	run(20000);
+	SAYS(svipctl(B, "auto-failover pause"),
+	    FAILURE "*all data of mymaster could be lost*--force");
+	boot_a_without_files_or_svipd();
+	run(30000);
+	CHECK(healthy() && master() == B);
+}
+
+STORY(a_pause_is_accepted_while_the_masters_own_svipd_is_heard)
+{
+	start(.before = aof_everywhere);
+	lock_out(B, true);
+	expect(25000, BLOCK_OF_B);
+	run(2000);
+	for (int h = A; h <= C; h++) {
+		SAYS(svipctl(h, "auto-failover pause"), SUCCESS);
+		SAYS(svipctl(h, "auto-failover resume"), SUCCESS);
+		run(1000);
+	}
+}
+
+/* The Sentinels are still stopped, and C's host is off. */
+STORY(a_restore_into_a_stopped_cluster_can_pause_without_force)
+{
+	start(.before = aof_everywhere);
+	go_down_in_turn(shut_down, shut_down, shut_down);
+	for (int h = A; h <= B; h++) {
+		world->host[h].on = true;
+		start_redis(h, AOF, 0);
+		start_svipd(h);
+	}
+	expect(10000, BLOCK_OF_B);
+	run(15000);
+	SAYS(svipctl(A, "auto-failover pause"), SUCCESS);
+}
+
+STORY(a_doubt_is_shared_only_while_no_pause_is_in_effect)
+{
+	start(.before = aof_everywhere, .down_after_ms = 60000);
+	go_down_in_turn(shut_down, power_off, power_off);
+	boot_standbys();
+	run(10000);
+	SAYS(svipctl(C, "auto-failover pause force"), SUCCESS);
+	run(2000);
+	CHECK(world->redis[B].priority == 100 && world->redis[C].priority == 0);
+	SAYS(svipctl(C, "auto-failover resume"), SUCCESS);
+	run(2000);
+	CHECK(world->redis[B].priority == 0);
+	run(90000);
+	never(PROMOTION);
+}
+
 /* ---- a copy without a note ---- */
+
+STORY(a_shared_doubt_outlasts_a_restart_of_svipd)
+{
+	start(.before = aof_everywhere);
+	go_down_in_turn(shut_down, power_off, power_off);
+	boot_standbys();
+	run(60000);
+	power_off(C);
+	kill_svipd(B);
+	mark();
+	start_svipd(B);
+	run(20000);
+	never("svipd.B > redis.B: CONFIG SET replica-priority 100");
+}
+
+/* at 0: B has the newer copy, but shows no offset; 1: it shows that it is empty. */
+SWEEP_BY(a_doubt_yields_only_to_a_redis_that_is_known_to_be_no_better, 0, 1, 1)
+{
+	start(.before = prefer_c);
+	go_down_in_turn(shut_down, power_off, power_off);
+	world->host[B].on = true;
+	if (at == 1)
+		wipe_disk(B);
+	start_sentinel(B);
+	start_redis(B, disk_of(B), 0);
+	power_on(C, AOF);
+	expect(60000, PROMOTION);
+	never(at == 0 ? "redis.C becomes a master" : "redis.B becomes a master");
+}
 
 STORY(a_crashed_host_waits_for_the_master_together_with_a_stopped_one)
 {
@@ -316,12 +404,30 @@ STORY(a_forced_handover_needs_a_target_if_nothing_ranks_the_copies)
 	boot_standbys();
 	run(45000);
 	SAYS(svipctl_status(B),
-	    "svipd on 10.0.0.13 was stopped*10.0.0.12 has * keys and no record of its offset, "
-	    "10.0.0.13 has * keys and had reached at least*--force --to 10.0.0.12");
+	    "svipd on 10.0.0.13 was stopped*10.0.0.12 has * keys, 10.0.0.13 has * keys.*--force --to HOST");
+	SAYS(svipctl_status(B), "!offset");
 	SAYS(svipctl_handover(B, "force"), FAILURE);
 	never(FAILOVER);
 	SAYS(svipctl_handover(B, "force to=10.0.0.12"), SUCCESS);
 	CHECK(master() == B && lost_writes() < TURN_WRITES / 10);
+}
+
+STORY(advice_about_unranked_copies_ends_with_the_limit)
+{
+	start(.before = aof_everywhere, .down_after_ms = 60000);
+	go_down_in_turn(shut_down, power_off, power_off);
+	boot_standbys();
+	run(20000);
+	SAYS(svipctl_status(B), "Nothing shows which");
+	for (int h = B; h <= C; h++)
+		reconfigure(h, false, "max-data-loss = off");
+	power_on(A, AOF);
+	reconfigure(A, false, "max-data-loss = off");
+	run(40000);
+	freeze_redis(A, true);
+	run(8000);
+	SAYS(svipctl_status(B), "--force");
+	SAYS(svipctl_status(B), "!Nothing shows which");
 }
 
 STORY(status_does_not_claim_data_that_nobody_has_seen)
@@ -334,4 +440,69 @@ STORY(status_does_not_claim_data_that_nobody_has_seen)
 	boot_standbys();
 	run(45000);
 	SAYS(svipctl_status(B), "is empty*would discard any data that the master has");
+}
+
+/* ---- a master that persists nothing ---- */
+
+static void
+aof_except_on_a(void)
+{
+	aof_everywhere();
+	persist(A, EMPTY);
+}
+
+STORY(a_former_master_that_persists_nothing_waits_for_its_successor)
+{
+	start(.before = aof_except_on_a, .no_redis = 1 << C, .no_svipd = 1 << C);
+	shut_down(A);
+	run(5000);
+	shut_down(B);
+	power_off(C);
+	wipe_disk(A);
+	mark();
+	power_on(A, EMPTY);
+	world->host[C].on = true;
+	start_sentinel(C);
+	run(60000);
+	never("redis.A becomes a master");
+	power_on(B, AOF);
+	run(40000);
+	CHECK(master() == B && lost_writes() == 0);
+}
+
+static void
+aof_only_on_b(void)
+{
+	aof_except_on_a();
+	persist(C, EMPTY);
+}
+
+STORY(the_dump_of_an_old_full_copy_does_not_overwrite_an_append_only_file)
+{
+	start(.before = aof_only_on_b);
+	tell_redis(A, "SAVE");
+	run(TURN_MS);
+	for (int h = A; h <= C; h++)
+		power_off(h);
+	power_on(B, AOF);
+	power_on(C, EMPTY);
+	power_on(A, SNAPSHOT);
+	run(40000);
+	CHECK(master() == B && lost_writes() < TURN_WRITES / 10);
+}
+
+/* at: how long Redis is away. Sentinel asks a replica for its priority once a second. */
+SWEEP_BY(a_blocked_replica_that_restarts_is_blocked_again_at_once, 1000, 4000, 1000)
+{
+	start(.before = aof_everywhere);
+	for (int h = B; h <= C; h++)
+		lock_out(h, true);
+	run(25000);
+	crash_redis(A);
+	run(40000);
+	crash_redis(B);
+	run(at);
+	mark();
+	start_redis(B, AOF, 0);
+	expect(100, BLOCK_OF_B);
 }

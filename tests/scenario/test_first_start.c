@@ -90,6 +90,20 @@ STORY(a_restart_of_svipd_beside_the_replicas_proves_no_holder)
 	check_master_is_undisturbed();
 }
 
+STORY(a_master_that_restarts_empty_before_its_host_has_svipd_stays_the_master)
+{
+	start_without_svipd(NULL);
+	start_svipd(B);
+	start_svipd(C);
+	run(15000);
+	crash_redis(A);
+	run(200);
+	start_redis(A, EMPTY, 0);
+	run(30000);
+	hands_off();
+	CHECK(master() == A);
+}
+
 STORY(a_restart_of_svipd_on_the_masters_host_hands_nothing_over)
 {
 	start_without_svipd(NULL);
