@@ -282,7 +282,9 @@ a_symbolic_link_is_left_to_redis(void **state)
 	assert_int_equal(symlink("target", path), 0);
 	restart_keeper();
 	expect_log("is a symbolic link");
+	close(begin_writing(temp_path("target"), EDITED OF_A)); /* its end would go unseen */
 	play(rewrite, RUNNING OF_B);
+	expect_file(RUNNING OF_B);
 	play(edit_in_place, EDITED OF_B);
 	play(rewrite, RUNNING);
 	expect_file(EDITED);
@@ -463,6 +465,7 @@ the_next_start_leaves_a_rewrite_that_came_after_the_crash(void **state)
 	rewrite(RUNNING OF_C);
 	restart_keeper();
 	expect_file(RUNNING OF_C);
+	assert_int_equal(hook.exchanges, 0);
 }
 
 static void
