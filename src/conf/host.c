@@ -8,6 +8,7 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "util/text.h"
 
@@ -64,4 +65,11 @@ host_advice(const struct settings *set)
 	return text_of(
 	    "%s; if it is a new node, add \"%s\" to `nodes`, run on an active node: svipctl config apply FILE --absent-ok %s; then copy FILE here",
 	    list, text_addr(&best), text_addr(&best));
+}
+
+void
+host_guess_server(void)
+{
+	if (access("/usr/bin/valkey-cli", X_OK) == 0 && access("/usr/bin/redis-cli", X_OK) != 0)
+		markup_set_server(MARKUP_VALKEY, MARKUP_INSTALLED);
 }

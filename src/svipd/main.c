@@ -401,14 +401,6 @@ run(struct daemon_options *o, struct settings *set)
 	return 0;
 }
 
-/* Until a server has answered, advice has the names of the one whose client is installed. */
-static void
-guess_server(void)
-{
-	if (access("/usr/bin/valkey-cli", X_OK) == 0 && access("/usr/bin/redis-cli", X_OK) != 0)
-		markup_set_server(MARKUP_VALKEY, MARKUP_INSTALLED);
-}
-
 int
 main(int argc, char **argv)
 {
@@ -426,7 +418,7 @@ main(int argc, char **argv)
 		return printed(config_test(o->file, DEFAULT_FILE));
 	if (o->password_files)
 		return printed(config_list_password_files(o->file));
-	guess_server();
+	host_guess_server();
 	umask(S_IWGRP | S_IWOTH);
 	signal(SIGPIPE, SIG_IGN);
 	hold_requests(SIG_BLOCK);
