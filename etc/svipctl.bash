@@ -109,6 +109,11 @@ _svip()
 	fi
 	while IFS= read -r line; do
 		next=$(_svip_fits "$line" "${words[@]}") || continue
+		# An optional NAME can be left out before a FILE.
+		if [[ $next == '[NAME]' && $line == *'[NAME] FILE' ]]; then
+			mapfile -t -O "${#COMPREPLY[@]}" COMPREPLY < <(_svip_offer "$next" "$cur" "$program" "${socket[@]}")
+			next=FILE
+		fi
 		mapfile -t -O "${#COMPREPLY[@]}" COMPREPLY < <(_svip_offer "$next" "$cur" "$program" "${socket[@]}")
 		case $next in *FILE*) compopt -o filenames 2>/dev/null ;; esac
 	done < <(_svip_commands "$program")

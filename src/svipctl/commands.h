@@ -29,8 +29,10 @@ struct given {
 	int allow_used_address; /* for the commands that introduce a VIP */
 	const char *fence;      /* for `setup`; NULL: not given */
 	const char *dir;  /* for `setup`, `config export` and `config import`; NULL: not given */
-	const char *file; /* for `tune`; NULL: not given */
-	int dry_run, yes, cache, append_only; /* for `tune` */
+	const char *file; /* for `tune`, `backup` and `restore`; NULL: not given */
+	const char *unit; /* for `restore`; NULL: not given */
+	int dry_run, yes; /* for `tune` and `restore` */
+	int cache, append_only; /* for `tune` */
 	int n_vips;
 	const char **vip;
 	int n_absent; /* for `config apply`: nodes that may be missing */
@@ -151,5 +153,11 @@ command tune_host;
 
 /* Keeps the edits of a redis.conf through moves of the master, until a signal ends it. */
 command edits_keep;
+
+/* Saves a checked snapshot of this host's Redis in a new file. */
+command backup_take;
+
+/* Overwrites a master's data with a snapshot. Returns 3 if that was only planned. */
+command restore_backup;
 
 #endif

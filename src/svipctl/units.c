@@ -16,10 +16,10 @@
 #include "util/text.h"
 
 #define SHOW                                                                                       \
-	"exec </dev/null 2>/dev/null; exec timeout -s KILL 5 systemctl show "                      \
+	"exec </dev/null 2>/dev/null; exec timeout -s KILL %d systemctl show "                     \
 	"-p Id,LoadState,ActiveState,UnitFileState,Job,MainPID,Type,ExecStart,TimeoutStartUSec "   \
 	"-p LimitCORESoft,RestartUSec,DropInPaths,Environment,EnvironmentFiles,User,Group "        \
-	"-p Before,Wants,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy "
+	"-p SubState,NRestarts,Before,Wants,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy "
 #define RUNNING                                                                                    \
 	"--state=active,activating,reloading '*.service' '*.target' " UNITS_STOP " " UNITS_SVIPD
 
@@ -64,9 +64,9 @@ units_have_systemd(void)
 }
 
 static json_t *
-read_units(const char *command)
+read_units(const char *which, int limit_s)
 {
-	FILE *f = units_have_systemd() ? popen(command, "re") : NULL;
+	FILE *f = units_have_systemd() ? popen(text_of(SHOW "%s", limit_s, which), "re") : NULL;
 	json_t *units;
 
 	if (f == NULL)
@@ -81,13 +81,13 @@ read_units(const char *command)
 json_t *
 units_read(void)
 {
-	return read_units(SHOW RUNNING);
+	return read_units(RUNNING, 5);
 }
 
 json_t *
 units_read_any(const char *name)
 {
-	return read_units(text_of(SHOW "--all -- %s", text_shell(name)));
+	return read_units(text_of("--all -- %s", text_shell(name)), 60);
 }
 
 bool

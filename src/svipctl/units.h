@@ -30,7 +30,7 @@ bool units_have_systemd(void);
  * caller frees them. Returns NULL without systemd, or without its complete answer within 5 s.
  */
 json_t *units_read(void);
-/* The same for one unit in any state, or for all loaded units that match a pattern. */
+/* The same within 60 s, for one unit in any state, or all loaded units that match a pattern. */
 json_t *units_read_any(const char *name);
 
 /* Runs `systemctl daemon-reload`, which restarts nothing. Returns false if that fails. */

@@ -113,6 +113,10 @@ class Host(Server):
         """Types a block of commands from a section of the manual. Returns its output."""
         return self.type(blocks_of(heading)[block], **options)
 
+    def restores(self, says="restored: mymaster has", **options):
+        """Types the command that restores backup.rdb, and agrees to it."""
+        return self.follows("Restore a backup", says=says, own={" restore ": " restore --yes "}, **options)
+
     def repeats(self, heading, block=0, **options):
         """Types the block twice."""
         return [self.follows(heading, block, **options) for _ in range(2)][-1]

@@ -114,10 +114,9 @@ def bring_back(c: Cluster, hosts: Sequence[Host], off: Host, master: Host,
     return read_kept_keys(off, copy)
 
 
-def restore(master: Host, file: Path, auto_failover: str) -> None:
+def restore(master: Host, file: Path) -> None:
     shutil.copy(file, master.path("/root/backup.rdb"))
-    left_out = WITHOUT_PAUSE if auto_failover == "off" else {}
-    master.follows("Restore a backup", says=" restored exit", own=left_out)
+    master.restores()
 
 
 def wait_for_files(host: Host) -> None:
@@ -139,12 +138,14 @@ def append_zeros(host: Host, after: bytes = b"") -> None:
 class Redis62Host(DefaultUserHost):
     """Redis 6.2 under Debian's units. That build cannot tell systemd when it is ready."""
 
+    build = "redis-6.2"
+
     def _install_redis(self, owner: tuple[int, int], redis: str = "", sentinel: str = "") -> None:
         super()._install_redis(owner, redis, sentinel)
         conf = self.root / "etc/redis/sentinel.conf"  # Sentinel 6.2 connects from this address.
         conf.write_text(conf.read_text().replace("bind *", "bind 0.0.0.0"))
         (self.usr / "bin").mkdir(exist_ok=True)
-        for program in built("servers/redis-6.2/bin").glob("redis-*"):
+        for program in built(f"servers/{self.build}/bin").glob("redis-*"):
             shutil.copy(program, self.usr / "bin")
         for unit in "redis-server", "redis-sentinel":
             write(self.root / f"etc/systemd/system/{unit}.service.d/ready.conf",

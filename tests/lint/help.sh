@@ -100,6 +100,7 @@ if command -v bash >/dev/null; then
 	    completed ./svipctl check-vip l | grep -qx lo || echo "an interface"
 	    completed ./svipctl setup --dir /et | grep -qx /etc || echo "--dir"
 	    (cd "$top" && completed "$OLDPWD/svipctl" config apply READ) 2>/dev/null | grep -qx README.md || echo "a file"
+	    (cd "$top" && completed "$OLDPWD/svipctl" -s /nonexistent restore READ) 2>/dev/null | grep -qx README.md || echo "a file without a name"
 	    completed ./svipctl -s /nonexistent status '' | grep . && echo "instances without a daemon"
 	    completed ./svipctl nonsense '' | grep .)"
 else

@@ -38,7 +38,7 @@ OWN='[a-z_]+\.h'
 
 # The libraries, from the lowest layer up. The directories in `features` share two of them: rules has their pure files, and node the others.
 daemon='util wire core os net redis fence vip conf mover rules status ipc diagnosis control node reconfig svipd'
-layers="$daemon probe svipctl edits setup tune"
+layers="$daemon probe svipctl edits setup tune backup"
 # Those directories, from the lowest up. cluster/master.h and status/slot.h hold the state of every feature, so they must know every
 # feature's types. That is why this order is checked for calls, and not for includes.
 features='runtime cluster priority history failover protect readiness node'
@@ -127,8 +127,8 @@ verdict "the main process uses only the entry point of the control process" \
     "$(includes $features reconfig svipd | grep -E ':(control|diagnosis)/' | grep -v ':control/process\.h$')"
 verdict "conf does not use Redis connections, fencing or addresses" "$(includes conf | grep -E ':(ev\.h|(redis|fence|vip)/)')"
 verdict "svipctl uses only util, wire, and what setup and tune need without a daemon" \
-    "$(includes probe svipctl edits setup tune | grep -E ":(ev\.h|($(echo "${daemon#util wire } $features" | tr ' ' '|'))/)" |
-    grep -vE ':(net/tls|net/listen_probe|os/same_file|os/sdnotify|conf/conf|cluster/recommendation)\.h$')"
+    "$(includes probe svipctl edits setup tune backup | grep -E ":(ev\.h|($(echo "${daemon#util wire } $features" | tr ' ' '|'))/)" |
+    grep -vE ':(net/tls|net/listen_probe|os/same_file|os/clock|os/sdnotify|conf/conf|cluster/recommendation)\.h$')"
 verdict "tune does not use setup" "$(includes tune | grep ':setup/'; uses tune | grep '^tune setup ')"
 verdict "only core includes its own headers" "$(includes . | grep -E ':core/')"
 verdict "private headers (*_in.h) stay in their directory" "$(includes . | grep -E '/[a-z_]+_in\.h$')"

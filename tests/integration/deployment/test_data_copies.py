@@ -32,7 +32,7 @@ def test_data_that_is_only_in_memory_survives_a_stop_of_everything(make_cluster)
     stop_servers(hosts)
     h1.type("systemctl start $R-sentinel svipd")
     with ThreadPoolExecutor() as pool:
-        typing = pool.submit(h1.follows, "Restore a backup", says=" restored exit")
+        typing = pool.submit(h1.restores)
         eventually(lambda: typing.done() or h1.systemctl("is-active", "valkey-server")[0] == 0,
                    "Redis runs", patience=60, every=0.5)
         for host in h2, h3:
@@ -48,15 +48,12 @@ def test_a_mistaken_restore_is_undone_without_data_files_or_auto_failover(make_c
     call(c, "h1", "SAVE")
     h1.sh("install -m 0600 /var/lib/$R/dump.rdb backup.rdb")
     newer = fill(c, "h1", "newer")
-    present = take_advised_backup("Restore a backup", h2)
-    left_out = {f"svipctl auto-failover {verb}\n": "" for verb in ("pause", "resume")}
-    h1.follows("Restore a backup", own=left_out, says=" restored exit")
+    h1.restores()
     wait_ready(c, hosts)
     assert [call(c, name, "EXISTS", *newer) for name in c.nodes] == [0] * 3
-    assert h1.sh("grep -rl newer /var/lib/$R || :") == ""
 
-    h1.path("/root/backup.rdb").write_bytes(present)
-    h1.follows("Restore a backup", own=left_out, says=" restored exit")
+    h1.sh("cp /var/lib/$R/before-restore-*/dump.rdb backup.rdb")
+    h1.restores()
     wait_ready(c, hosts)
     h1.type("svipctl handover mymaster")
     assert served(c, *newer) != "h1"

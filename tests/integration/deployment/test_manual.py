@@ -8,7 +8,6 @@ import textwrap
 
 import netns
 import pytest
-from certificates import SERVER, secure
 from cluster import REPO, SENTINEL_PORT, server
 from netns import eventually
 from procedures import PREAMBLE, blocks_of, read_section
@@ -151,21 +150,6 @@ def test_the_readme_is_short_and_its_setup_has_eight_plain_commands():
     assert len(commands) <= 8
     assert [command for command in commands + read_sudo_commands()
             if re.search(r"[;&(`$\\]|<<|\|\|", command)] == []
-
-
-@pytest.mark.ci
-def test_the_backup_works_with_tls(make_cluster):
-    c = make_cluster(hosts=2, start=False, probe=False, redis=SERVER.format(port=6379),
-                     sentinel=SERVER.format(port=SENTINEL_PORT))
-    secure(c)
-    options, = re.findall("`(REDIS_OPTIONS=.*?)`", read_section("Take a backup"))
-    options = options.replace("/etc/ssl/ca.crt", "ca.crt --cert svipd.crt --key svipd.key")
-    with netns.inside(c.hosts["h2"].ns):
-        done = run_in_bash(f"cd {c.dir}; R={server('cli').removesuffix('-cli')} {options}\n"
-                           + blocks_of("Take a backup")[0])
-    assert done.returncode == 0, done
-    backup, = c.dir.glob("backup-*")
-    assert backup.stat().st_mode & 0o777 == 0o600
 
 
 # Nothing is executed under these definitions. Each command only logs itself, and fails if it is the chosen one. The rest

@@ -12,7 +12,7 @@ from automatic import call
 from check_notes import notes
 from netns import eventually
 from playbooks import Ansible, needs_ansible
-from procedures import CONF, PREAMBLE, blocks_of, read_section
+from procedures import CONF, blocks_of, read_section
 from readme_steps import Application, allow_ssh, at_a_terminal, here, read_steps
 from servers import (REDIS_PASSWORD, SENTINEL_PASSWORD, Debian, Protected, built, debians,
                      needs_systemd, recipes, write)
@@ -116,7 +116,7 @@ def test_the_readme_and_the_checklist_lead_to_production(make_cluster, monkeypat
     check, dry_run, move = re.findall("`(svipctl .*?)`", read_section("Checklist for production"))[:3]
     for host in h1, h2, h3:
         print(at_a_terminal(host, f"{check}; {dry_run}"))
-    at_a_terminal(h1, f"{wait}\n{PREAMBLE}\n{blocks_of('Take a backup')[0]}", "Redis", "Sentinel")
+    at_a_terminal(h1, f"{wait}\n{blocks_of('Take a backup')[0]}")
     assert h1.sh("grep -l requests backup-*.rdb | xargs stat -c %a") == "600\n"
     set_up_monitoring(h1, monitor)
     for name in sorted(c.nodes, key=lambda name: name == c.named()):

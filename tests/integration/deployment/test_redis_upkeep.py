@@ -3,6 +3,7 @@
 
 import re
 import shlex
+import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -13,10 +14,10 @@ from check_notes import cure, notes
 from cluster import REPO
 from netns import eventually, now
 from outages import FailoverWatch
-from procedures import (CONF, PAGES, PREAMBLE, SAFE, AclFileHost, DefaultUserHost, begin, fill, needs_hosts, on_hosts,
-                        password_steps, served, start_again, untyped, whole_again)
+from procedures import (CONF, PAGES, SAFE, AclFileHost, DefaultUserHost, begin, fill, needs_hosts, on_hosts,
+                        password_steps, read_section, served, start_again, untyped, whole_again)
 from resp import RespError
-from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, needs_systemd, recipes, servers, write
+from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, needs_systemd, servers, write
 
 pytestmark = [pytest.mark.root, needs_systemd]
 with_and_without_aclfile = pytest.mark.parametrize("kind", [DefaultUserHost, AclFileHost], ids=["inline", "aclfile"])
@@ -40,12 +41,6 @@ def with_backup(make_cluster, redis=""):
     return c, hosts
 
 
-def run_in_bash(host, block):
-    """Runs a block after the first block of the manual, on a host without passwords."""
-    script = f"{{ {PREAMBLE}\n}} <<<$'\\n'\n{block}"
-    return host.sh(f"bash -c {shlex.quote(script)}")
-
-
 def keys(c):
     found = []
     for name in c.nodes:
@@ -54,10 +49,21 @@ def keys(c):
     return found
 
 
+def restore_by_hand(host, file="dump.rdb", paused=True):
+    """Steps 1 to 4 of "Restore without systemd"."""
+    assert f"as `{file}`" in read_section("Restore without systemd")
+    host.type("$R-check-rdb backup.rdb")
+    if paused:
+        host.type("svipctl auto-failover pause")
+    host.sh(f"""systemctl stop $R-server; mkdir old; cd /var/lib/$R
+        for file in dump.rdb appendonly.aof appendonlydir; do [ ! -e $file ] || mv $file ~/old; done
+        install -o $R ~/backup.rdb {file}; systemctl start $R-server""")
+
+
 def test_a_restored_backup_stays(make_cluster, record):
     c, hosts = with_backup(make_cluster)
     writer, since = c.writer(rate=20), now()
-    run_in_bash(hosts["h1"], *recipes("OPERATE.md", "Restore a backup"))
+    hosts["h1"].sh("svipctl restore --yes backup.rdb")
     time.sleep(4)  # auto-failover would have acted
     writer.wait_writing()
     record("outage of a writer", writer.outage(since)[0] * 1000)
@@ -69,29 +75,38 @@ def test_a_restored_backup_stays(make_cluster, record):
 def test_writes_are_refused_after_a_restore_until_a_replica_has_the_backup(make_cluster, record):
     """With the recommended settings, as the manual says."""
     c, hosts = with_backup(make_cluster, "min-replicas-to-write 1\nrepl-diskless-sync yes\nrepl-diskless-sync-delay 5\n")
-    restore, resume = recipes("OPERATE.md", "Restore a backup")[0].split("svipctl wait-ready")
-    run_in_bash(hosts["h1"], restore + ")")
-    started = now()
-    with c.redis("h1") as r:
-        with pytest.raises(RespError, match="NOREPLICAS"):
-            r.call("SET", "late", "1")
-        assert r.call("GET", "old") == "1"
-    c.writer()
-    refused = now() - started
+    with subprocess.Popen(hosts["h1"].shell("svipctl restore --yes backup.rdb"), stdout=subprocess.PIPE, text=True) as restore:
+        assert any(line.startswith("loaded:") for line in restore.stdout)
+        started = now()
+        with c.redis("h1") as r:
+            with pytest.raises(RespError, match="NOREPLICAS"):
+                r.call("SET", "late", "1")
+            assert r.call("GET", "old") == "1"
+        c.writer()
+        refused = now() - started
+        restore.communicate(timeout=60)
     record("writes refused after the start", refused * 1000)
-    assert refused > 3 and "NOREPLICAS" in (REPO / "doc/OPERATE.md").read_text().split("## Restore a backup")[1].split("\n## ")[0]
-    run_in_bash(hosts["h1"], "(svipctl wait-ready" + resume)
-    assert (c.holders(), c.epoch()) == ({"h1"}, 0)
+    assert refused > 3 and "NOREPLICAS" in read_section("Restore a backup")
+    assert (restore.returncode, c.holders(), c.epoch()) == (0, {"h1"}, 0)
 
 
-@pytest.mark.soak
-def test_without_the_pause_the_restore_is_undone(make_cluster):
-    c, hosts = with_backup(make_cluster)
-    restore, = recipes("OPERATE.md", "Restore a backup")
-    said = run_in_bash(hosts["h1"], restore.replace("svipctl auto-failover pause", "") + "echo exit $?")
-    assert "waiting for the replicas" in said and "restored" not in said.split()
-    c.wait_settled(but=["h1"])
-    assert keys(c) == [["new", "old"]] * 3
+@needs_hosts
+@pytest.mark.parametrize("redis, file, paused", [("", "dump.rdb", True), (SAFE, "appendonly.aof", True), ("", "dump.rdb", False)],
+                         ids=["snapshot", "append-only file", "without the pause"])
+def test_a_restore_by_hand_stays_only_with_the_pause(make_cluster, redis, file, paused):
+    c, h1, h2, h3 = begin(make_cluster, "redis", redis)
+    h1.sh("svipctl backup backup.rdb")
+    newer = fill(c, "h1", "newer")
+    h1.sh("mkdir /etc/systemd/system/$R-server.service.d -p; cd /etc/systemd/system/$R-server.service.d;"
+          "printf '[Service]\\nExecStart=\\nExecStart=/usr/bin/env /usr/bin/redis-server /etc/redis/redis.conf --supervised systemd\\n"
+          "ExecPaths=/usr/bin\\n' >env.conf; systemctl daemon-reload")
+    h1.restores('follow "Restore without systemd" in OPERATE.md', status=1)
+    restore_by_hand(h1, file, paused)
+    h1.type("svipctl wait-ready 300")
+    h1.type("$R-cli ROLE", says="^master" if paused else "^slave")
+    h1.type("svipctl auto-failover resume")
+    time.sleep(4)  # auto-failover would have acted
+    assert keys(c) == [["old"] if paused else sorted([*newer, "old"])] * 3
 
 
 @on_hosts
@@ -104,24 +119,22 @@ def test_two_backups_are_taken_and_restored(make_cluster, product, redis):
         h2.follows("Take a backup")
     first, second = (file.read_bytes() for file in sorted(h2.path("/root").glob("backup-*")))
 
-    for host, backup, password, error in ((h1, first[:-20], REDIS_PASSWORD, "RDB ERROR"),
-                                          (h2, first, REDIS_PASSWORD, "slave this host is a replica"),
-                                          (h2, first, "mistyped", "NOAUTH.*password is wrong")):
+    for host, backup, error in (h1, first[:-20], "is damaged"), (h2, first, f"the master of mymaster is {c.address('h1')}"):
         host.path("/root/backup.rdb").write_bytes(backup)
-        host.follows("Restore a backup", password=password, says=error, status=1)
+        host.restores(error, status=1)
         assert not list(host.path(f"/var/lib/{product}").glob("before-restore-*"))
         assert "paused" not in host.sh("svipctl status") and keys(c) == [["first", "old", "second"]] * 3
     for backup, expected in (first, ["first", "old"]), (second, ["first", "old", "second"]):
         call(c, "h1", "SET", "newer", "1")
         h1.path("/root/backup.rdb").write_bytes(backup)
-        h1.follows("Restore a backup", says=" restored exit")
+        h1.restores()
         time.sleep(4)  # auto-failover would have acted
         assert (keys(c), c.holders(), c.epoch()) == ([expected] * 3, {"h1"}, 0)
     assert len([old for old in h1.path(f"/var/lib/{product}").glob("before-restore-*") if any(old.iterdir())]) == 2
     start_again(c, (h1, h2, h3), "first", "second")
 
     break_replication(c, "h3")
-    h3.follows("Take a backup", says="NOMASTERLINK", status=1)
+    h3.follows("Take a backup", says="not in sync", status=1)
     assert not list(h3.path("/root").glob("backup-*"))
 
 
@@ -207,13 +220,13 @@ def test_a_backup_that_is_restored_while_everything_is_stopped_stays(make_cluste
             host.type(command)
     h1.type("systemctl start $R-sentinel svipd")
     files = h1.sh("ls -lR /var/lib/$R")
-    for mistake, error in ("mv backup.rdb good.rdb", "backup.rdb"), ("head -c -20 good.rdb >backup.rdb", "RDB ERROR"):
+    for mistake, error in ("mv backup.rdb good.rdb", "backup.rdb"), ("head -c -20 good.rdb >backup.rdb", "is damaged"):
         h1.sh(mistake)
-        h1.follows("Restore a backup", says=error, status=1)
+        h1.restores(error, status=1)
         assert h1.sh("ls -lR /var/lib/$R") == files
     h1.sh("mv good.rdb backup.rdb")
     with ThreadPoolExecutor() as pool:
-        typing = pool.submit(h1.follows, "Restore a backup", says="Could not connect.* waiting for the replicas .* restored exit")
+        typing = pool.submit(h1.restores, "is down .* waiting: .* restored: ")
         eventually(lambda: typing.done() or h1.systemctl("is-active", f"{product}-server")[0] == 0, "Redis runs", patience=60, every=0.2)
         for host in h2, h3:  # They start soon enough for svipd to compare their newer data with the backup.
             host.sh("systemctl start $R-server $R-sentinel svipd")
@@ -235,13 +248,13 @@ def test_a_restore_needs_the_pause_even_while_the_sentinels_are_stopped(make_clu
         host.type("systemctl stop $R-sentinel")
     time.sleep(3)  # The lease ends, and the VIP is held by consent.
     with ThreadPoolExecutor() as pool:
-        typing = pool.submit(h1.follows, "Restore a backup", status=0 if paused else 1,
-                             own={} if paused else {"svipctl auto-failover pause\n": ""})
+        typing = pool.submit(h1.restores) if paused else pool.submit(restore_by_hand, h1, "appendonly.aof", paused=False)
         eventually(lambda: typing.done() or not call(c, "h1", "EXISTS", *newer), "Redis has loaded the backup", patience=60, every=0.5)
         time.sleep(7)  # beyond repl-diskless-sync-delay
         for host in hosts:
             host.type("systemctl start $R-sentinel")
         typing.result()
+    h1.type("svipctl wait-ready 300")
     assert keys(c) == [["old"] if paused else sorted([*newer, "old"])] * 3
 
 

@@ -598,7 +598,7 @@ def test_a_replica_with_more_data_than_the_master_is_saved(make_cluster, product
     h1.type("$R-cli BGSAVE")
     eventually(lambda: all(info(c, name)["master_link_status"] == "up" for name in ("h2", "h3")), "the replicas have copied h1", patience=60)
     assert not any(call(c, name, "EXISTS", *keys) for name in c.nodes), "only the copy has the writes now"
-    restore(h1, export_copy(h2, copy), "off")
+    restore(h1, export_copy(h2, copy))
     whole_again(c, (h1, h2, h3), keys)
 
 

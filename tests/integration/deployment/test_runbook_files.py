@@ -130,7 +130,7 @@ def test_a_copy_stops_if_it_cannot_tell_where_the_data_is(make_cluster):
 def test_no_block_takes_leftovers_for_the_files_of_another_unit(make_cluster, product):
     c, host = start_alone(make_cluster, product, kind=MovedHost)
     call(c, "h1", "SAVE")
-    host.sh("cp /srv/data/data.rdb backup.rdb; systemctl enable $R-server")
+    host.sh("systemctl enable $R-server")
     host.stands_in("apt-get", "")
     WHERE.quote("`UNIT=redis@6379`")
     for state in "start", "stop":
@@ -138,7 +138,6 @@ def test_no_block_takes_leftovers_for_the_files_of_another_unit(make_cluster, pr
         before = list_files(host, "/root", "/srv", "/var/lib/$R")
         options = {"says": f"cannot tell that {product}-server starts .* set UNIT", "status": 1}
         host.follows("Keep a copy of the data", **options)
-        host.follows("Restore a backup", **options)
         host.follows("Redis does not start", **options)
         host.follows("Redis does not start", 1, **options)
         host.follows("A replica has rejected commands", **options)
@@ -150,7 +149,7 @@ def test_no_block_takes_leftovers_for_the_files_of_another_unit(make_cluster, pr
         assert "old" in read_kept_keys(host, keep_copy(host, **OWN_UNIT))
 
     host.sh("echo port 6380 >>/etc/$R/$R.conf; rm -r /var/lib/$R/*; systemctl start $R-server")
-    host.follows("Restore a backup", **options)  # That unit now runs another Redis.
+    host.follows("Redis does not start", **options)  # That unit now runs another Redis.
 
     WHERE.quote("through a script or a container, or the host has no systemd, these blocks always stop")
     host.sh("sed -i 's|^ExecStart=|&/usr/bin/env |' /etc/systemd/system/store.service;"
@@ -172,9 +171,13 @@ def test_the_blocks_move_and_replace_the_files_of_another_unit(make_cluster, pro
     stale = [list_files(host, "/var/lib/$R") for host in hosts]
     h1.sh("$R-cli -a " + c.redis_password + " --rdb backup.rdb")
     newer = fill(c, "h1", "newer")
-    h1.follows("Restore a backup", says=" restored exit", **OWN_UNIT)
+    h1.sh("systemctl enable $R-server")
+    h1.restores(r"\(store.service\).* restored: ")
     assert [call(c, name, "EXISTS", "old", *newer) for name in c.nodes] == [1] * 3
     h1.sh("grep -rq newer /srv/data/before-restore-*")
+    h1.sh("svipctl auto-failover pause; systemctl stop store")
+    h1.restores("several units start a Redis on its port: name the right one with --unit", status=1)
+    h1.sh("svipctl restore --yes --unit store backup.rdb; svipctl auto-failover resume")
 
     h3.stands_in("apt-get", "")
     for host, heading in (h2, "A replica has rejected commands"), (h3, "Upgrade Redis"):
@@ -252,10 +255,12 @@ def test_a_copy_leaves_room_for_a_resynchronisation_or_nothing(make_cluster, pro
     host.sh("systemctl start $R-server; cp /var/lib/$R/dump.rdb backup.rdb")
     leave_free(host, data / 2)
     before = list_files(host, "/disk")
-    host.follows("Restore a backup", says="needs .* free some space exit", status=1)
-    host.follows("Take a backup", status=1)
+    host.sh("systemctl start svipd")
+    host.restores("needs .* make room", status=1)
+    host.follows("Take a backup", says="No backup was saved", status=1)
+    assert list_files(host, "/disk") == before
+    host.sh("systemctl stop svipd")
     leave_free(host, 3 * data)
-    host.follows("Restore a backup", says="svipd", status=1)  # It is not there to be paused.
     if "appendonly" in redis:
         call(c, "h1", "FLUSHALL")
         before = list_files(host, "/disk")
@@ -528,22 +533,15 @@ def test_a_whole_copy_is_restored_while_a_host_is_off(make_cluster, product):
     h2.type("svipctl wait-ready 300")
     h3.switch_off()
 
-    entry = Entry("Restore a backup")
-    entry.quote("While one of three hosts is off, the block restores the backup, but never prints")
-    shutil.copy(export_copy(h2, copy), h1.path("/root/backup.rdb"))
-    said = h1.follows("Restore a backup", own={"wait-ready 300": "wait-ready 20"}, status=1)
-    assert "waiting for the replicas" in said and "restored" not in said
-    eventually(lambda: re.match(f"master .*{c.address('h2')}", entry.type(h1, "$R-cli ROLE")),
-               "the master lists the other replica", every=1)
+    restore(h1, export_copy(h2, copy))
     assert served(c, *keys) == "h1"
-    entry.type(h1, "svipctl auto-failover resume")
     h3.switch_on()
     h3.type("svipctl wait-ready 300")
     assert served(c, *keys) == "h1" and call(c, "h3", "EXISTS", *keys) == len(keys)
 
     # Until the next rewrite, the restored file keeps a name without a number.
     assert read_kept_keys(h1, keep_copy(h1, own=WITHOUT_SAVE)) >= set(keys)
-    restore(h1, h2.path(f"{copy}/backup.rdb"), "on")
+    restore(h1, h2.path(f"{copy}/backup.rdb"))
 
 
 @needs_hosts

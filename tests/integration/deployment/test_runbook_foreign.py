@@ -154,7 +154,7 @@ def test_only_a_host_that_was_off_has_escaped_the_foreign_master(make_cluster):
     assert bring_back(c, hosts, h3, master, slowly=True) >= set(keys)
     forget_staging(c, hosts)
     FOREIGN.quote("[restore the whole copy](#keep-a-copy-of-the-data) from a host that was off")
-    restore(master, export_copy(h3, h3.sh("echo /root/rescue-*").strip()), "on")
+    restore(master, export_copy(h3, h3.sh("echo /root/rescue-*").strip()))
     whole_again(c, hosts, keys)
 
 
@@ -197,5 +197,5 @@ def test_a_foreign_master_has_overwritten_the_data(make_cluster, product, auto_f
     eventually(c.holders, c.describe, patience=40)
     forget_staging(c, hosts)
     master, = (host for host in hosts if host.name in c.holders())
-    restore(master, backup, auto_failover)
+    restore(master, backup)
     whole_again(c, hosts, keys)

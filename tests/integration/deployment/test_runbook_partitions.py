@@ -62,7 +62,7 @@ def bring_the_leader_back(hosts, holder, repair):
         PENDING.quote("[restore it](OPERATE.md#restore-a-backup)")
         shutil.copy(*holder.path("/root").glob("backup-*.rdb"), master.path("/root/backup.rdb"))
         master.follows("Take a backup")
-        master.follows("Restore a backup", says=" restored exit")
+        master.restores()
     return master
 
 

@@ -1,0 +1,338 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * `svipctl backup`: has the server's client fetch a snapshot, and the server's checker read it. Must
+ * work without svipd, replace no file, and leave none under the given name unless it is sound.
+ */
+#include "backup_in.h"
+
+#include <err.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "os/clock.h"
+#include "svipctl/password.h"
+#include "util/text.h"
+
+#ifndef RENAME_NOREPLACE
+#define RENAME_NOREPLACE 1
+#endif
+
+enum {
+	CATCH_UP_MS = 10000, /* for a replica to reach an offset that its master has had */
+	SILENCE_MS = 60000,  /* without data, after which the server must show that it is alive */
+	CLIENT_WORDS_MAX = 24,
+};
+
+struct backup {
+	struct target target;
+	struct set_auth login; /* for the client */
+	char server[PATH_MAX]; /* the server's program */
+	bool is_replica;
+	char directory[PATH_MAX], part[PATH_MAX]; /* the file's, and its name while it is written */
+	int fd;
+	off_t bytes;
+	svip_ms last_sign; /* of life from the server */
+	struct snapshot snapshot;
+};
+
+/* ---- the server ---- */
+
+#define TAKE_ELSEWHERE "take the backup on another host, or see «svipctl status»"
+
+static const char *
+await_offset(const struct target *t, long long wanted)
+{
+	svip_ms deadline = clock_ms() + CATCH_UP_MS;
+	long long offset;
+
+	do {
+		struct target_info info = target_read_info(t, &t->instance->redis);
+
+		offset = tune_info_number(info.reply, "slave_repl_offset");
+		freeReplyObject(info.reply);
+		if (offset >= wanted)
+			return NULL;
+		progress_show("waiting for the replica to catch up");
+		if (progress_wait() > 0)
+			return PROGRESS_INTERRUPTED;
+	} while (clock_ms() < deadline);
+	return text_of("it is more than %s behind its master", text_age(CATCH_UP_MS));
+}
+
+/*
+ * A link counts as up until repl-timeout has passed, so this also compares with the master. One that
+ * only refuses the login gives no reason to doubt the link.
+ */
+static const char *
+check_replica(const struct target *t, const redisReply *own)
+{
+	struct svip_host host = target_get_master(own);
+	struct target_info master;
+	const char *why = NULL;
+
+	if (!target_info_is(own, "master_link_status", "up"))
+		return text_of("its link to the master %s is down", text_host(&host));
+	master = target_read_info(t, &host);
+	if (master.failure == CONN_UNREACHABLE || master.failure == CONN_TIMED_OUT)
+		return text_of("its master %s does not answer (%s)", text_host(&host), master.why);
+	if (master.reply == NULL)
+		return NULL;
+	if (target_info_is(master.reply, "role", "slave") &&
+	    !target_info_is(master.reply, "master_link_status", "up"))
+		why = text_of("it copies %s, which has lost its own master", text_host(&host));
+	else
+		why = await_offset(t, tune_info_number(master.reply, "master_repl_offset"));
+	freeReplyObject(master.reply);
+	return why;
+}
+
+static const char *
+check_server(struct backup *b)
+{
+	const struct target *t = &b->target;
+	struct target_info info = target_read_info(t, &t->instance->redis);
+	const char *why = NULL;
+
+	if (info.reply == NULL)
+		return text_of(
+		    "%s cannot be asked (%s): make sure that it runs, and that the login in svipd.conf has +info",
+		    t->name, info.why);
+	text_fit(b->server, sizeof(b->server), tune_info_text(info.reply, "executable"));
+	b->is_replica = target_info_is(info.reply, "role", "slave");
+	if (target_info_is(info.reply, "loading", "1"))
+		why = text_of("%s is loading its data: try again when it has finished", t->name);
+	else if (b->is_replica && (why = check_replica(t, info.reply)) != NULL &&
+	         progress_get_interrupts() == 0)
+		why = text_of("%s is a replica that is not in sync, because %s: " TAKE_ELSEWHERE,
+		    t->name, why);
+	freeReplyObject(info.reply);
+	return why;
+}
+
+/* The client would go on as the default user after a wrong password. */
+static const char *
+choose_login(struct backup *b)
+{
+	const struct target *t = &b->target;
+	const char *file = t->given->redis_password_file, *why;
+	struct conn c;
+
+	b->login = *set_redis_auth(t->set, t->instance);
+	if (file == NULL)
+		return NULL;
+	text_fit(b->login.user, sizeof(b->login.user), t->given->redis_user ?: "");
+	why = password_read_file(file, b->login.password);
+	if (why != NULL)
+		return text_of("%s: %s", markup_escape(file), why);
+	why = tune_connect(&c, &b->login, &t->instance->redis);
+	conn_close(&c);
+	if (why == NULL)
+		return NULL;
+	return text_of(
+	    "%s refuses the user %s with the password in %s, and %s: correct that file or --redis-user",
+	    t->name, markup_escape(t->given->redis_user ?: "default"), markup_escape(file),
+	    markup_escape(why));
+}
+
+/* ---- the transfer ---- */
+
+static const char *
+watch_transfer(void *ctx)
+{
+	struct backup *b = ctx;
+	struct target_info info;
+	struct stat st;
+
+	if (fstat(b->fd, &st) == 0 && st.st_size != b->bytes) {
+		b->bytes = st.st_size;
+		b->last_sign = clock_ms();
+	}
+	progress_show(b->bytes == 0
+	                  ? "waiting for the snapshot"
+	                  : text_of("receiving the snapshot: %lld MB", (long long)b->bytes / MB));
+	if (clock_ms() - b->last_sign < SILENCE_MS)
+		return NULL;
+	/* A server that writes the snapshot to its disk first may rightly take longer. */
+	info = target_read_info(&b->target, &b->target.instance->redis);
+	b->last_sign = clock_ms();
+	if (info.reply == NULL)
+		return text_of(
+		    "%s has sent nothing for %s, and does not answer (%s): " TAKE_ELSEWHERE,
+		    b->target.name, text_age(SILENCE_MS), info.why);
+	freeReplyObject(info.reply);
+	return NULL;
+}
+
+static void
+add_option(const char ***end, const char *name, const char *value)
+{
+	if (value[0] == '\0')
+		return;
+	*(*end)++ = name;
+	*(*end)++ = value;
+}
+
+static void
+list_client_options(const struct backup *b, const char **end)
+{
+	const struct svip_host *host = &b->target.instance->redis;
+	const struct set_tls *tls = &b->target.set->tls;
+
+	add_option(&end, "-h", host->name);
+	add_option(&end, "-p", text_of("%u", host->port));
+	add_option(&end, "--user", b->login.user);
+	add_option(&end, "--rdb", PROGRAM_FILE);
+	if (b->login.tls == NULL)
+		return;
+	*end++ = "--tls";
+	add_option(&end, "--cacert", tls->ca_file);
+	add_option(&end, "--cert", tls->cert_file);
+	add_option(&end, "--key", tls->key_file);
+	add_option(&end, "--sni", tls->server_name);
+}
+
+static const char *
+explain_client_failure(const struct backup *b, char *output)
+{
+	const char *last = "";
+
+	for (const char *line; (line = strsep(&output, "\r\n")) != NULL;)
+		last = line[0] != '\0' ? line : last;
+	if (strstr(last, "NOPERM") != NULL)
+		return text_of(
+		    "the user %s may not fetch a snapshot from %s: give it the permissions +sync +replconf, which let it read all data, or name another login with --redis-user and --redis-password-file",
+		    markup_escape(b->login.user[0] != '\0' ? b->login.user : "default"),
+		    b->target.name);
+	return text_of("the transfer from %s to %s has failed: the client says \"%s\"",
+	    b->target.name, markup_escape(b->directory), program_quote_line(last));
+}
+
+static const char *
+fetch_snapshot(struct backup *b)
+{
+	char client[PATH_MAX];
+	const char *argv[CLIENT_WORDS_MAX] = { client },
+	           *why = program_find(b->server, "cli", client);
+	struct program p = { argv, b->fd, b->login.password, .on_wait = watch_transfer, .ctx = b };
+
+	list_client_options(b, argv + 1);
+	b->last_sign = clock_ms();
+	why = why ?: program_run(&p);
+	if (why == NULL && p.status != 0)
+		why = explain_client_failure(b, p.output);
+	free(p.output);
+	return why;
+}
+
+/* ---- the file ---- */
+
+static const char *
+explain_file_error(const struct backup *b, int error)
+{
+	const char *file = markup_escape(b->target.file);
+
+	if (error == EEXIST)
+		return text_of(
+		    "%s exists, and a backup replaces nothing: choose another name", file);
+	return text_of("%s cannot be written: %s", file, strerror(error));
+}
+
+/* The name is hidden, so that a job that collects or rotates the backups does not take it. */
+static const char *
+create_part(struct backup *b)
+{
+	const char *file = b->target.file;
+	struct stat st;
+
+	if (lstat(file, &st) == 0)
+		return explain_file_error(b, EEXIST);
+	if (errno != ENOENT || file[0] == '\0' || file[strlen(file) - 1] == '/')
+		return explain_file_error(b, errno);
+	text_fit(b->part, sizeof(b->part), file);
+	text_fit(b->directory, sizeof(b->directory), dirname(b->part));
+	text_fit(b->part, sizeof(b->part), text_of("%s/.svipctl-backup-XXXXXX", b->directory));
+	b->fd = mkostemp(b->part, O_CLOEXEC);
+	if (b->fd == -1 || fstat(b->fd, &st) == -1)
+		return explain_file_error(b, errno);
+	if ((st.st_mode & (S_IRGRP | S_IROTH)) != 0)
+		return text_of(
+		    "the file system of %s gives new files the mode %04o, so others could read all data: choose another place, or mount it with a stricter mode",
+		    markup_escape(b->directory), (unsigned)(st.st_mode & 0777));
+	return NULL;
+}
+
+/* NFS lacks the first way to keep an existing file, and some other file systems the second. */
+static const char *
+publish_file(const struct backup *b)
+{
+	const char *file = b->target.file;
+	int directory;
+
+	if (fsync(b->fd) == -1 ||
+	    (syscall(SYS_renameat2, AT_FDCWD, b->part, AT_FDCWD, file, RENAME_NOREPLACE) == -1 &&
+	        link(b->part, file) == -1))
+		return explain_file_error(b, errno);
+	directory = open(b->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (directory != -1) {
+		(void)fsync(directory); /* Not every file system can. */
+		close(directory);
+	}
+	return NULL;
+}
+
+/* ---- the command ---- */
+
+static void
+report_success(const struct backup *b)
+{
+	const struct target *t = &b->target;
+	const char *role = b->is_replica ? "replica" : "master";
+
+	if (t->given->json)
+		target_print_result(
+		    t, json_pack("{s:s, s:I, s:I}", "role", role, "keys",
+		           (json_int_t)b->snapshot.keys, "bytes", (json_int_t)b->snapshot.bytes));
+	else
+		printf("saved %s of %s from the %s %s in %s (%s)\n",
+		    progress_count(b->snapshot.keys, "key"), t->instance->name, role,
+		    text_host(&t->instance->redis), t->file,
+		    progress_count(b->snapshot.bytes, "byte"));
+}
+
+int
+backup_take(const struct given *g)
+{
+	static struct backup b;
+	const char *why;
+
+	if (g->redis_user != NULL && g->redis_password_file == NULL)
+		errx(USAGE, "--redis-user needs --redis-password-file");
+	if (strcmp(g->arg[g->n - 1], "-") == 0)
+		errx(USAGE,
+		    "a backup is checked before it appears, so it cannot go to stdout: name a file");
+	if (!target_open(&b.target, g))
+		return FAILED;
+	b.fd = -1;
+	progress_count_interrupts();
+	why = create_part(&b) ?: check_server(&b) ?: choose_login(&b) ?: fetch_snapshot(&b) ?:
+	    snapshot_check(b.server, b.fd, "the snapshot", &b.snapshot) ?: publish_file(&b);
+	if (b.fd != -1) {
+		close(b.fd);
+		(void)unlink(b.part);
+	}
+	progress_clear();
+	if (why != NULL)
+		tune_report_failure(g, markup_plain(text_of("%s. No backup was saved.", why)));
+	else
+		report_success(&b);
+	explicit_bzero(&b.login, sizeof(b.login));
+	settings_free(b.target.set);
+	return why != NULL ? FAILED : DONE;
+}

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * What `svipctl backup` and `svipctl restore` share. Each file needs only those below it:
+ *
+ *   backup    the first command; restore_in.h has the files of the second
+ *   snapshot  what the server's checker says about a file
+ *   program   finds and runs the server's own programs, and systemctl
+ *   target    the master that the command is for, and its servers
+ *   progress  waiting, interrupts, and the output
+ *
+ * A function that returns `const char *` without naming its result returns NULL for success, or why
+ * it has failed. That text may have marks, and ends with the next step if there is one.
+ */
+#ifndef BACKUP_IN_H
+#define BACKUP_IN_H
+
+#include <limits.h>
+
+#include "tune/tune.h"
+
+enum { MB = 1 << 20 };
+
+/* ---- progress.c ---- */
+
+#define PROGRESS_INTERRUPTED "interrupted"
+
+/* From now on, SIGINT, SIGTERM and SIGHUP are only counted, so that the command can clean up. */
+void progress_count_interrupts(void);
+/* These return the interrupts so far. A wait lasts a moment, or until an interrupt or that event. */
+int progress_wait(void);
+int progress_wait_for_child(void);
+int progress_get_interrupts(void);
+/* Shows what is going on, in place of the previous text. It needs a terminal on stderr. */
+void progress_show(const char *text);
+void progress_clear(void);
+/* Prints a line that stays, except with -j. */
+void progress_say(const struct given *, const char *label, const char *text);
+/* Returns "1 key", "2 keys" and so on, from text_of(). */
+const char *progress_count(long long n, const char *noun);
+
+/* ---- target.c ---- */
+
+struct target {
+	const struct given *given;
+	struct settings *set;
+	const struct set_instance *instance;
+	const char *file;
+	char name[SVIP_TEXT_MAX + 8]; /* "Redis 10.0.0.11:6379" */
+};
+
+/* Reads the arguments [NAME] FILE, and the settings. Returns false after a message. */
+bool target_open(struct target *, const struct given *);
+/* Prints a result for -j, and frees it. It gets the fields that both commands have. */
+void target_print_result(const struct target *, json_t *result);
+
+/* One answer to INFO. */
+struct target_info {
+	redisReply *reply; /* NULL if there is none; the caller frees it */
+	enum conn_failure failure;
+	char why[2 * SVIP_TEXT_MAX];
+};
+
+/* Asks one of the master's servers, over a new connection and with svipd's login. */
+struct target_info target_read_info(const struct target *, const struct svip_host *);
+bool target_info_is(const redisReply *, const char *name, const char *value);
+/* Returns the master of a replica. */
+struct svip_host target_get_master(const redisReply *);
+long long target_count_keys(const redisReply *);
+
+/* ---- program.c ---- */
+
+#define PROGRAM_FILE "/dev/fd/3" /* the name under which a program finds its `file` */
+
+struct program {
+	const char *const *argv;
+	int file;             /* 0: none */
+	const char *password; /* for the server's client; NULL or empty: none */
+	/* Called a few times a second. A failure ends the program. NULL: only its end is awaited. */
+	const char *(*on_wait)(void *ctx);
+	void *ctx;
+	/* The results: the exit status, and all that it has printed, which the caller frees. */
+	int status;
+	char *output;
+};
+
+/* Finds the program that belongs to this server program, such as its "cli" or "check-rdb". */
+const char *program_find(const char *server, const char *suffix, char path[PATH_MAX]);
+/* Runs a program. A status other than 0 is no failure of this function. */
+const char *program_run(struct program *);
+/* Returns the first line of the text, without marks, from text_of(). */
+const char *program_quote_line(const char *text);
+
+/* ---- snapshot.c ---- */
+
+struct snapshot {
+	long long bytes; /* up to the end of the snapshot, which may not be that of the file */
+	long long keys, expired_keys;
+	long long last_database;
+};
+
+/* Has the checker of this server program read a file. `name` is for messages. */
+const char *snapshot_check(const char *server, int file, const char *name, struct snapshot *);
+
+#endif

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Waits, counts interrupts, and shows how far the work is. Must leave nothing but whole lines in a
+ * log or in cron's mail.
+ */
+#include "backup_in.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "util/text.h"
+
+enum { WAIT_MS = 100 };
+
+static sigset_t awaited;
+static int interrupts;
+static bool is_shown;
+
+void
+progress_count_interrupts(void)
+{
+	static const int signals[] = { SIGINT, SIGTERM, SIGHUP };
+	struct sigaction action;
+
+	sigemptyset(&awaited);
+	for (size_t i = 0; i < sizeof(signals) / sizeof(signals[0]); i++) {
+		/* A blocked signal would arrive even if nohup(1) has it ignored. */
+		if (sigaction(signals[i], NULL, &action) == 0 && action.sa_handler != SIG_IGN)
+			sigaddset(&awaited, signals[i]);
+	}
+	sigprocmask(SIG_BLOCK, &awaited, NULL);
+	/* A reader of the output that has left must not end the work half-way. */
+	signal(SIGPIPE, SIG_IGN);
+}
+
+static int
+receive_signal(const sigset_t *signals, long wait_ms)
+{
+	int number =
+	    sigtimedwait(signals, NULL, &(struct timespec){ .tv_nsec = wait_ms * 1000000 });
+
+	/* The loss of a terminal can send SIGHUP twice. */
+	if (number == SIGINT || number == SIGTERM || (number == SIGHUP && interrupts == 0))
+		interrupts++;
+	return interrupts;
+}
+
+int
+progress_wait(void)
+{
+	return receive_signal(&awaited, WAIT_MS);
+}
+
+/* The end of a child just before this call goes unnoticed, which costs only the moment. */
+int
+progress_wait_for_child(void)
+{
+	sigset_t signals = awaited;
+
+	sigaddset(&signals, SIGCHLD);
+	sigprocmask(SIG_BLOCK, &signals, NULL);
+	return receive_signal(&signals, WAIT_MS);
+}
+
+int
+progress_get_interrupts(void)
+{
+	return receive_signal(&awaited, 0);
+}
+
+void
+progress_show(const char *text)
+{
+	if (!isatty(STDERR_FILENO))
+		return;
+	fprintf(stderr, "\r%-*.*s\r", OUT_WIDTH - 1, OUT_WIDTH - 1, text);
+	is_shown = text[0] != '\0';
+}
+
+void
+progress_clear(void)
+{
+	if (is_shown)
+		progress_show("");
+}
+
+void
+progress_say(const struct given *g, const char *label, const char *text)
+{
+	progress_clear();
+	if (!g->json)
+		out_wrap(out_stdout(), OUT_PLAIN, label, text);
+	fflush(stdout);
+}
+
+const char *
+progress_count(long long n, const char *noun)
+{
+	return text_of("%lld %s%s", n, noun, n == 1 ? "" : "s");
+}

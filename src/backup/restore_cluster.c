@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Asks svipd where the master is, and has it pause auto-failover: svipd takes a restore for a crash
+ * with a loss of data, and would promote a replica. Must not end a pause that an operator has begun.
+ */
+#include "restore_in.h"
+
+#include "svipctl/client.h"
+#include "svipctl/field.h"
+#include "util/text.h"
+
+static json_t *
+ask_svipd(const struct restore *r, const char *line)
+{
+	return client_ask(r->target.given->socket, line, 0, CLIENT_LIMIT_S);
+}
+
+static const json_t *
+find_named(const json_t *array, const char *name)
+{
+	const json_t *each;
+	size_t i;
+
+	json_array_foreach(array, i, each) {
+		if (field_is(each, "name", name))
+			return each;
+	}
+	return NULL;
+}
+
+/* The highest epoch prevails among Sentinels. At the same epoch, doubt counts against this host. */
+static const json_t *
+find_newest_view(const json_t *status, const char *name)
+{
+	const json_t *sentinel, *newest = NULL;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "sentinels"), i, sentinel) {
+		const json_t *view = find_named(json_object_get(sentinel, "views"), name);
+		json_int_t lead = field_int(view, "epoch", -1) - field_int(newest, "epoch", -1);
+
+		if (field_text(view, "master", NULL) != NULL &&
+		    (lead > 0 || (lead == 0 && !field_true(view, "here"))))
+			newest = view;
+	}
+	return newest;
+}
+
+static enum restore_master
+judge_master(const struct restore *r, const json_t *status, const char **name)
+{
+	const char *own = r->target.instance->name;
+	const json_t *instance = find_named(json_object_get(status, "instances"), own);
+	const json_t *view = find_newest_view(status, own);
+	bool is_confirmed =
+	    field_true(instance, "named_here") &&
+	    field_int(instance, "confirmations", 0) >= field_int(instance, "majority", 1);
+
+	*name = text_of("%s", field_text(view, "master", ""));
+	if (view == NULL)
+		return MASTER_UNKNOWN;
+	if (is_confirmed && field_int(instance, "epoch", 0) >= field_int(view, "epoch", 0))
+		return MASTER_HERE;
+	return field_true(view, "here") ? MASTER_LIKELY_HERE : MASTER_ELSEWHERE;
+}
+
+enum restore_master
+restore_cluster_find_master(const struct restore *r, const char **name)
+{
+	json_t *status = ask_svipd(r, "status");
+	enum restore_master where = judge_master(r, status, name);
+
+	json_decref(status);
+	return where;
+}
+
+const char *
+restore_cluster_refuse_host(const struct restore *r, const char *master)
+{
+	return text_of(
+	    "the master of %s is %s: copy the file to that host, and run this command there",
+	    r->target.instance->name, markup_escape(master));
+}
+
+const char *
+restore_cluster_check(struct restore *r)
+{
+	json_t *status = ask_svipd(r, "status");
+	const char *master, *why = NULL;
+
+	r->is_paused = field_is(status, "auto_failover", "paused");
+	r->pause = r->is_paused                              ? PAUSE_OPERATORS
+	           : field_is(status, "auto_failover", "on") ? PAUSE_TO_BEGIN
+	                                                     : PAUSE_UNNEEDED;
+	if (!field_true(status, "ok"))
+		why = text_of(
+		    "a restore needs this host's svipd, which does not answer (%s). If the cluster is stopped, start only these here: «systemctl start ‹redis›-sentinel svipd»; " RESTORE_AGAIN,
+		    markup_escape(client_no(status)));
+	else if (judge_master(r, status, &master) == MASTER_ELSEWHERE)
+		why = restore_cluster_refuse_host(r, master);
+	else if (r->pause == PAUSE_UNNEEDED && r->target.set->expedite_ms > 0 &&
+	         !r->target.set->observe)
+		why =
+		    "expedite-failover would replace the master while it restarts, and cannot be paused with auto-failover = off: set it to off in svipd.conf, and apply that file; " RESTORE_AGAIN;
+	json_decref(status);
+	return why;
+}
+
+void
+restore_cluster_read_pause(struct restore *r)
+{
+	json_t *status = ask_svipd(r, "status");
+
+	if (field_true(status, "ok"))
+		r->is_paused = field_is(status, "auto_failover", "paused");
+	json_decref(status);
+}
+
+/* Frees the answer. */
+static const char *
+check_answer(json_t *answer, const char *verb)
+{
+	const char *why = field_true(answer, "ok") ? NULL
+	                                           : text_of("auto-failover cannot be %s: %s", verb,
+	                                                 markup_escape(client_no(answer)));
+
+	json_decref(answer);
+	return why;
+}
+
+/* svipd refuses a pause that puts a replica's data at risk. A restore is meant to overwrite that. */
+const char *
+restore_cluster_pause(struct restore *r)
+{
+	json_t *answer = ask_svipd(r, "auto-failover pause");
+	const char *why;
+
+	if (field_is(answer, "error", "pause-refused")) {
+		json_decref(answer);
+		answer = ask_svipd(r, "auto-failover pause force");
+	}
+	/* A svipd that has not answered in time may still obey. */
+	r->is_paused |= answer == NULL;
+	why = check_answer(answer, "paused");
+	r->is_paused |= why == NULL;
+	return why;
+}
+
+const char *
+restore_cluster_resume(struct restore *r)
+{
+	const char *why = check_answer(ask_svipd(r, "auto-failover resume"), "resumed");
+
+	r->is_paused = why != NULL;
+	return why;
+}

@@ -1,0 +1,417 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Replaces the data files of a stopped Redis. Must delete none of the old files, touch none of
+ * another Redis in the same directory, and at no moment leave Redis able to start empty.
+ */
+#include "restore_in.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/fsuid.h>
+#include <sys/inotify.h>
+#include <sys/ioctl.h>
+#include <sys/param.h>
+#include <sys/sendfile.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "os/clock.h"
+#include "util/text.h"
+
+enum { CHUNK = 16 * MB };
+
+/* ---- Redis' user owns the directory, and could put links there, so root must not act in it ---- */
+
+static void
+assume_user(const struct restore *r)
+{
+	(void)setfsgid(r->layout.group);
+	(void)setfsuid(r->layout.user);
+}
+
+/* Returns its argument, which is the result of what was done as that user. */
+static const char *
+resume_own_user(const char *why)
+{
+	(void)setfsuid(geteuid());
+	(void)setfsgid(getegid());
+	return why;
+}
+
+/* ---- names ---- */
+
+static const char *
+name_copy(const struct restore *r)
+{
+	return text_of("restore-%s.part", r->target.instance->name);
+}
+
+static const char *
+name_mark(const struct restore *r)
+{
+	return text_of("restore-%s.paused", r->target.instance->name);
+}
+
+/* Redis 7.0 and later move a single append-only file into their directory: aofUpgradePrepare(). */
+static const char *
+name_new_file(const struct restore *r)
+{
+	return r->layout.has_aof ? r->layout.aof : r->layout.snapshot;
+}
+
+static const char *
+name_manifest(const struct restore *r)
+{
+	return text_of("%s/%s.manifest", r->layout.aof_directory, r->layout.aof);
+}
+
+/* The other parts are NAME.1.base.rdb, NAME.1.incr.aof and so on. */
+static bool
+is_aof_part(const struct restore *r, const char *name)
+{
+	size_t len = strlen(r->layout.aof);
+
+	if (strncmp(name, r->layout.aof, len) != 0 || name[len] != '.')
+		return strcmp(name, r->layout.aof) == 0;
+	name += len + 1;
+	name += strspn(name, "0123456789");
+	return strcmp(name, ".base.rdb") == 0 || strcmp(name, ".base.aof") == 0 ||
+	       strcmp(name, ".incr.aof") == 0;
+}
+
+static const char *
+explain_error(const struct restore *r, const char *name, const char *verb)
+{
+	const char *error = strerror(errno);
+
+	return text_of("%s/%s cannot be %s: %s", markup_escape(r->layout.directory),
+	    markup_escape(name), verb, error);
+}
+
+static bool
+exists(int directory, const char *name)
+{
+	struct stat st;
+
+	return fstatat(directory, name, &st, AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+/* Returns all zeroes for a file that is missing. */
+static struct stat
+examine(const struct restore *r, const char *name)
+{
+	struct stat st;
+
+	return fstatat(r->directory, name, &st, 0) == 0 ? st : (struct stat){ 0 };
+}
+
+/* ---- before the restore ---- */
+
+/* The copy needs room. So does the last snapshot of the old data, and later one of the new. */
+static const char *
+check_room(const struct restore *r)
+{
+	long long last =
+	    r->layout.has_aof || r->saves_at_stop ? examine(r, r->layout.snapshot).st_size : 0;
+	long long need, room;
+	struct statvfs disk;
+
+	if (last == 0 && !r->layout.has_aof)
+		last = r->memory;
+	need = r->snapshot.bytes + MAX(r->snapshot.bytes, r->has_data ? last : 0);
+	if (fstatvfs(r->directory, &disk) == -1)
+		return explain_error(r, ".", "examined");
+	room =
+	    (long long)((uint64_t)disk.f_bavail * disk.f_frsize) + examine(r, name_copy(r)).st_size;
+	if (need < room)
+		return NULL;
+	return text_of(
+	    "%s has %lld MB free, but the restore needs %lld MB: make room; " RESTORE_AGAIN,
+	    markup_escape(r->layout.directory), room / MB, need / MB + 1);
+}
+
+static const char *
+check_directory(struct restore *r)
+{
+	struct stat parts;
+
+	r->directory = open(r->layout.directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (r->directory == -1)
+		return explain_error(r, ".", "opened by Redis' user");
+	parts = examine(r, r->layout.aof_directory);
+	if (r->layout.has_aof && parts.st_ino != 0 && parts.st_dev != examine(r, ".").st_dev)
+		return text_of(
+		    "%s/%s is on another file system than its parent, so Redis could not move the backup there: follow \"Restore without systemd\" in OPERATE.md",
+		    markup_escape(r->layout.directory), markup_escape(r->layout.aof_directory));
+	return check_room(r);
+}
+
+static void
+choose_old_directory(struct restore *r)
+{
+	time_t now = (time_t)(clock_wall_us() / 1000000);
+
+	do {
+		char date[sizeof("2000-01-01-000000")];
+
+		strftime(date, sizeof(date), "%Y-%m-%d-%H%M%S", localtime(&now));
+		text_fit(r->old, sizeof(r->old),
+		    text_of("before-restore-%s-%s", r->target.instance->name, date));
+		now++;
+	} while (exists(r->directory, r->old));
+}
+
+const char *
+restore_files_check(struct restore *r)
+{
+	const char *why;
+
+	if (r->directory != -1)
+		close(r->directory);
+	assume_user(r);
+	why = resume_own_user(check_directory(r));
+	if (why == NULL && r->old[0] == '\0')
+		choose_old_directory(r);
+	return why;
+}
+
+/* ---- the copy ---- */
+
+static const char *
+fill_copy(const struct restore *r, int copy)
+{
+	for (off_t done = 0; done < r->snapshot.bytes;) {
+		off_t begin = done;
+		ssize_t n =
+		    sendfile(copy, r->file, &done, (size_t)MIN(CHUNK, r->snapshot.bytes - done));
+
+		if (n == -1)
+			return explain_error(r, name_copy(r), "filled with the backup");
+		if (n == 0)
+			return "the backup has become shorter since it was checked";
+		/* The disk works while the rest is copied. */
+		(void)sync_file_range(copy, begin, n, SYNC_FILE_RANGE_WRITE);
+		progress_show(text_of("copying the snapshot: %lld of %lld MB", (long long)done / MB,
+		    r->snapshot.bytes / MB));
+		if (progress_get_interrupts() > 0)
+			return PROGRESS_INTERRUPTED;
+	}
+	return fsync(copy) == 0 ? NULL : explain_error(r, name_copy(r), "written");
+}
+
+const char *
+restore_files_copy(struct restore *r)
+{
+	const char *why;
+	int copy;
+
+	restore_files_remove_copy(r);
+	assume_user(r);
+	copy = openat(r->directory, name_copy(r), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	if (copy == -1)
+		return resume_own_user(explain_error(r, name_copy(r), "created by Redis' user"));
+	(void)resume_own_user(NULL);
+	why = fill_copy(r, copy);
+	r->watch = inotify_init1(IN_CLOEXEC);
+	if (why == NULL &&
+	    (r->watch == -1 || inotify_add_watch(r->watch, text_of("/proc/self/fd/%d", copy),
+	                           IN_ACCESS | IN_ONESHOT) == -1))
+		why = explain_error(r, name_copy(r), "watched with inotify");
+	close(copy);
+	return why;
+}
+
+bool
+restore_files_were_read(const struct restore *r)
+{
+	struct inotify_event event;
+	int waiting = 0;
+
+	return ioctl(r->watch, FIONREAD, &waiting) == 0 && waiting > 0 &&
+	       read(r->watch, &event, sizeof(event)) == sizeof(event) &&
+	       (event.mask & IN_ACCESS) != 0;
+}
+
+static void
+remove_file(const struct restore *r, const char *name)
+{
+	assume_user(r);
+	(void)unlinkat(r->directory, name, 0);
+	(void)resume_own_user(NULL);
+}
+
+void
+restore_files_remove_copy(const struct restore *r)
+{
+	remove_file(r, name_copy(r));
+}
+
+void
+restore_files_remove_snapshot(const struct restore *r)
+{
+	remove_file(r, r->layout.snapshot);
+}
+
+struct timespec
+restore_files_date_snapshot(const struct restore *r)
+{
+	return examine(r, r->layout.snapshot).st_mtim;
+}
+
+/* ---- the swap ---- */
+
+/* Moves files between two directories, and counts them. */
+struct move {
+	const struct restore *restore;
+	int from, to; /* to is -1: they are deleted */
+	int count;
+};
+
+static const char *
+move_file(struct move *m, const char *name)
+{
+	if ((m->to != -1 ? renameat(m->from, name, m->to, name) : unlinkat(m->from, name, 0)) == -1)
+		return errno == ENOENT && !exists(m->from, name)
+		           ? NULL
+		           : explain_error(m->restore, name, "moved");
+	m->count++;
+	return NULL;
+}
+
+static const char *
+move_aof_parts(struct move *m)
+{
+	const char *name = m->restore->layout.aof_directory, *why = NULL;
+	int fd = openat(m->from, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	DIR *parts = fd != -1 ? fdopendir(fd) : NULL;
+
+	if (parts == NULL)
+		return errno == ENOENT ? NULL : explain_error(m->restore, name, "read");
+	if (m->to != -1)
+		(void)mkdirat(m->to, name, 0700); /* A failure shows at the first move. */
+	for (const struct dirent *e; why == NULL && (e = readdir(parts)) != NULL;) {
+		if (is_aof_part(m->restore, e->d_name))
+			why = move_file(m, text_of("%s/%s", name, e->d_name));
+	}
+	closedir(parts);
+	return why;
+}
+
+/* A link keeps the old file in its place until the new one replaces it. */
+static const char *
+replace_file(struct move *m, const char *name)
+{
+	const char *why = NULL;
+
+	if (linkat(m->from, name, m->to, name, 0) == 0)
+		m->count++;
+	else
+		why = move_file(m, name);
+	if (why == NULL && renameat(m->from, name_copy(m->restore), m->from, name) == -1)
+		why = explain_error(m->restore, name, "replaced");
+	return why;
+}
+
+/* Redis refuses to start while the manifest names a missing part, so the manifest goes last. */
+static const char *
+swap_files(struct move *m)
+{
+	const struct restore *r = m->restore;
+
+	if (!r->layout.has_aof)
+		return replace_file(m, r->layout.snapshot);
+	return move_aof_parts(m) ?: replace_file(m, r->layout.aof) ?: move_file(m, name_manifest(r)) ?: move_file(m, r->layout.snapshot);
+}
+
+static int
+open_old_directory(const struct restore *r)
+{
+	return openat(r->directory, r->old, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+}
+
+/* Removes the directory for the old files if it has none. */
+static void
+close_old_directory(const struct restore *r, int old)
+{
+	(void)unlinkat(old, r->layout.aof_directory, AT_REMOVEDIR);
+	(void)fsync(old);
+	close(old);
+	(void)unlinkat(r->directory, r->old, AT_REMOVEDIR);
+	(void)fsync(r->directory);
+}
+
+const char *
+restore_files_swap(struct restore *r)
+{
+	struct move m = { r, .from = r->directory };
+	const char *why;
+
+	assume_user(r);
+	if (mkdirat(r->directory, r->old, 0700) == -1 || (m.to = open_old_directory(r)) == -1)
+		return resume_own_user(explain_error(r, r->old, "created"));
+	why = swap_files(&m);
+	r->n_old = m.count;
+	close_old_directory(r, m.to);
+	return resume_own_user(why);
+}
+
+/* What Redis has made of the new file goes first, because it would hide or mix with the old ones. */
+static const char *
+swap_files_back(const struct restore *r, int old)
+{
+	struct move new = { r, .from = r->directory, .to = -1 },
+	            back = { r, .from = old, .to = r->directory };
+	const char *why = NULL;
+
+	if (r->layout.has_aof)
+		why = move_aof_parts(&new) ?: move_file(&new, name_manifest(r));
+	if (why == NULL && !exists(old, name_new_file(r)))
+		why = move_file(&new, name_new_file(r));
+	if (why != NULL || old == -1)
+		return why;
+	if (r->layout.has_aof)
+		why = move_file(&back, name_manifest(r)) ?: move_aof_parts(&back) ?: move_file(&back, r->layout.aof);
+	return why ?: move_file(&back, r->layout.snapshot);
+}
+
+const char *
+restore_files_swap_back(struct restore *r)
+{
+	const char *why;
+	int old;
+
+	assume_user(r);
+	old = open_old_directory(r);
+	why = old == -1 && r->n_old > 0 ? explain_error(r, r->old, "opened")
+	                                : swap_files_back(r, old);
+	if (old != -1)
+		close_old_directory(r, old);
+	if (why == NULL)
+		r->n_old = 0;
+	return resume_own_user(why);
+}
+
+/* ---- the mark ---- */
+
+bool
+restore_files_have_mark(const struct restore *r)
+{
+	return exists(r->directory, name_mark(r));
+}
+
+const char *
+restore_files_set_mark(const struct restore *r, bool present)
+{
+	bool is_made;
+
+	remove_file(r, name_mark(r));
+	if (!present)
+		return NULL;
+	assume_user(r);
+	is_made = mknodat(r->directory, name_mark(r), S_IFREG | 0600, 0) == 0;
+	(void)fsync(r->directory);
+	return resume_own_user(is_made ? NULL : explain_error(r, name_mark(r), "created"));
+}

@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * What the files of `svipctl restore` share. Each needs only those below it, and backup_in.h:
+ *
+ *   restore          the command: its plan, its steps, and what it says after a failure
+ *   restore_proof    whether Redis has loaded the file, and the replicas have copied it
+ *   restore_server   the Redis before the restore: its unit and settings; stopping and starting it
+ *   restore_files    the files in Redis' directory
+ *   restore_cluster  what svipd knows of the master, and the pause of auto-failover
+ *
+ * Every run does all steps, so running the command again finishes a restore from any state. All that
+ * one run leaves for the next is a mark, which says that the pause is a restore's.
+ */
+#ifndef RESTORE_IN_H
+#define RESTORE_IN_H
+
+#include <sys/stat.h>
+
+#include "backup_in.h"
+
+#define RESTORE_AGAIN "then run this command again"
+
+/* Where a start of Redis looks for its data. The names are relative to the directory. */
+struct restore_layout {
+	char directory[PATH_MAX];
+	char snapshot[PATH_MAX], aof[PATH_MAX], aof_directory[PATH_MAX];
+	bool has_aof;
+	uid_t user;
+	gid_t group;
+};
+
+struct restore {
+	struct target target;
+	int file; /* the backup */
+	struct snapshot snapshot;
+
+	/* restore_server.c */
+	char unit[NAME_MAX + 1];
+	char program[PATH_MAX];
+	struct restore_layout layout;
+	long long databases;
+	bool has_data; /* it runs, and has finished loading; the next three need that */
+	long long keys_before;
+	long long memory;      /* the bytes of its data */
+	bool saves_at_stop;    /* its last writes reach its files without further ado */
+	bool persists_nothing; /* at its next start */
+
+	/* restore_files.c */
+	int directory;
+	char old[NAME_MAX + 1]; /* the directory for the old files, in Redis' own */
+	int n_old;
+	int watch; /* inotify, for reads of the new file */
+
+	/* restore_cluster.c */
+	enum { PAUSE_UNNEEDED, PAUSE_OPERATORS, PAUSE_EARLIER, PAUSE_TO_BEGIN } pause;
+	bool is_paused;
+
+	/* restore_proof.c: each replica by its address, with `copied` and what else is known of it */
+	json_t *replicas;
+	char run_id[SVIP_NAME_MAX]; /* of the process that has loaded the backup */
+	long long evicted_keys;
+};
+
+/* ---- restore_cluster.c ---- */
+
+enum restore_master {
+	MASTER_UNKNOWN,
+	MASTER_LIKELY_HERE, /* only a minority of the Sentinels says so */
+	MASTER_HERE,
+	MASTER_ELSEWHERE,
+};
+
+/* Returns where the Sentinels have the master, and sets *name to its address, from text_of(). */
+enum restore_master restore_cluster_find_master(const struct restore *, const char **name);
+/* Returns the refusal for a host that does not run the master. */
+const char *restore_cluster_refuse_host(const struct restore *, const char *master);
+/* Fails unless svipd runs, and no newer view names another master. Sets `pause` and `is_paused`. */
+const char *restore_cluster_check(struct restore *);
+/* Updates `is_paused`, because somebody else may have ended the pause. */
+void restore_cluster_read_pause(struct restore *);
+const char *restore_cluster_pause(struct restore *);
+const char *restore_cluster_resume(struct restore *);
+
+/* ---- restore_files.c: these act with the permissions of Redis' user ---- */
+
+/* Opens Redis' directory, tests it and its room, and chooses the name for the old files. */
+const char *restore_files_check(struct restore *);
+/* Copies the backup into that directory, under a name that Redis ignores. */
+const char *restore_files_copy(struct restore *);
+void restore_files_remove_copy(const struct restore *);
+/* Returns when Redis' snapshot was written, or zero. */
+struct timespec restore_files_date_snapshot(const struct restore *);
+/* Moves the old files away, and puts the copy in their place. Redis must be stopped. */
+const char *restore_files_swap(struct restore *);
+/* Undoes a swap that was complete. Redis must not have served clients since. */
+const char *restore_files_swap_back(struct restore *);
+/* Returns true if the new file has been read since the swap. */
+bool restore_files_were_read(const struct restore *);
+/* Removes the new snapshot, which a Redis without persistence would load again at each start. */
+void restore_files_remove_snapshot(const struct restore *);
+
+bool restore_files_have_mark(const struct restore *);
+const char *restore_files_set_mark(const struct restore *, bool present);
+
+/* ---- restore_server.c ---- */
+
+/* Fills in the fields of this file. Fails unless the next start would be that of a master. */
+const char *restore_server_inspect(struct restore *);
+/* Fails if a running Redis names other files than the layout has. */
+const char *restore_server_compare_files(const struct restore *, const redisReply *info);
+/* Waits until Redis can stop, and makes it save its data when it does. */
+const char *restore_server_prepare_stop(struct restore *);
+/* Stops Redis. It takes two interrupts to end this wait, because clients have no master by then. */
+const char *restore_server_stop(const struct restore *);
+/* Only begins the start. */
+const char *restore_server_start(const struct restore *);
+/* Returns a property of the unit as it is now, from text_of(); "" if it is unknown. */
+const char *restore_server_read_unit(const struct restore *, const char *property);
+
+/* ---- restore_proof.c ---- */
+
+enum restore_load { LOAD_DONE, LOAD_FAILED, LOAD_UNKNOWN };
+
+/* Waits until Redis has loaded the new file. LOAD_FAILED: it has ended before it has served. */
+enum restore_load restore_proof_await_load(struct restore *, const char **why);
+/* Waits until the Sentinels confirm this master, and the running replicas have copied it. */
+const char *restore_proof_await_replicas(struct restore *);
+
+#endif

@@ -1,0 +1,294 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Waits for the proof that a restore has succeeded. Must change nothing, and must not take silence
+ * for success.
+ */
+#include "restore_in.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "os/clock.h"
+#include "svipctl/field.h"
+#include "util/text.h"
+
+enum { LIMIT_MS = 300000, LIMIT_MS_PER_MB = 1000, UNIT_POLL_MS = 500 };
+
+static svip_ms
+compute_deadline(const struct restore *r)
+{
+	return clock_ms() + LIMIT_MS + r->snapshot.bytes / MB * LIMIT_MS_PER_MB;
+}
+
+/* ---- the master ---- */
+
+/*
+ * Redis exits if it cannot load all of a file that it has begun to read. The number of keys would
+ * prove less, because keys expire, and clients can write at once.
+ */
+static const char *
+check_load(struct restore *r, const redisReply *info)
+{
+	const char *why = restore_server_compare_files(r, info);
+
+	if (why != NULL)
+		return why;
+	if (tune_info_number(info, "process_id") != atoll(restore_server_read_unit(r, "MainPID")))
+		return text_of("%s answers, but is not the process of %s", r->target.name, r->unit);
+	if (!restore_files_were_read(r))
+		return text_of(
+		    "%s has started without reading the backup: see its log", r->target.name);
+	text_fit(r->run_id, sizeof(r->run_id), tune_info_text(info, "run_id"));
+	return NULL;
+}
+
+/* systemd may start the unit again and again. The start was preceded by a reset of that count. */
+static bool
+has_ended(const struct restore *r)
+{
+	const char *state = restore_server_read_unit(r, "SubState");
+
+	return strcmp(state, "failed") == 0 || strcmp(state, "auto-restart") == 0 ||
+	       atoi(restore_server_read_unit(r, "NRestarts")) > 0;
+}
+
+enum restore_load
+restore_proof_await_load(struct restore *r, const char **why)
+{
+	svip_ms deadline = compute_deadline(r), unit_read = clock_ms();
+
+	do {
+		struct target_info info = target_read_info(&r->target, &r->target.instance->redis);
+		bool is_loaded = target_info_is(info.reply, "loading", "0");
+
+		*why = is_loaded ? check_load(r, info.reply) : NULL;
+		progress_show(info.reply == NULL
+		                  ? "starting Redis"
+		                  : text_of("loading the snapshot: %s",
+		                        tune_info_text(info.reply, "loading_loaded_perc")));
+		freeReplyObject(info.reply);
+		if (is_loaded)
+			return *why == NULL ? LOAD_DONE : LOAD_UNKNOWN;
+		if (clock_ms() - unit_read >= UNIT_POLL_MS) {
+			unit_read = clock_ms();
+			if (has_ended(r)) {
+				*why = text_of(
+				    "%s has ended instead of loading the backup, for example for lack of a module or of memory, or for a mistake in its configuration: see its log, and «journalctl -u %s»",
+				    r->target.name, text_shell(r->unit));
+				return LOAD_FAILED;
+			}
+		}
+		*why = progress_wait() > 0 ? PROGRESS_INTERRUPTED
+		       : clock_ms() >= deadline
+		           ? text_of("%s has not finished loading in time%s%s", r->target.name,
+		                 info.why[0] != '\0' ? ": " : "", info.why)
+		           : NULL;
+	} while (*why == NULL);
+	return LOAD_UNKNOWN;
+}
+
+/* ---- who the replicas are ---- */
+
+/* A backup in progress is listed, too, with port 0. */
+static json_t *
+add_replica(struct restore *r, const char *name, const char *port)
+{
+	struct svip_host host = { .port = (uint16_t)atoi(port) };
+	const char *address;
+
+	snprintf(host.name, sizeof(host.name), "%s", name);
+	address = text_host(&host);
+	if (host.port != 0 && json_object_get(r->replicas, address) == NULL)
+		json_object_set_new(r->replicas, address,
+		    json_pack("{s:s, s:i}", "host", host.name, "port", host.port));
+	return json_object_get(r->replicas, address);
+}
+
+/* A replica reports its offset only after it has loaded the data. */
+static void
+add_connected_replicas(struct restore *r, const redisReply *info)
+{
+	const char *address;
+	json_t *replica;
+
+	json_object_foreach(r->replicas, address, replica)
+		json_object_del(replica, "confirms");
+	for (int i = 0; i < tune_info_number(info, "connected_slaves"); i++) {
+		const char *line = tune_info_text(info, text_of("slave%d", i));
+
+		replica = add_replica(
+		    r, tune_replica_field(line, "ip"), tune_replica_field(line, "port"));
+
+		json_object_set_new(replica, "confirms",
+		    json_boolean(strcmp(tune_replica_field(line, "state"), "online") == 0 &&
+		                 atoll(tune_replica_field(line, "offset")) > 0));
+	}
+}
+
+/* Sentinel also knows the replicas that have not connected yet. Returns false if it does not say. */
+static bool
+add_known_replicas(struct restore *r, const struct svip_host *sentinel)
+{
+	struct conn c;
+	redisReply *list;
+	bool is_listed;
+
+	(void)tune_connect(&c, &r->target.set->sentinel_auth, sentinel);
+	list = conn_command(&c, "SENTINEL REPLICAS %s", r->target.instance->name);
+	is_listed = list != NULL && list->type == REDIS_REPLY_ARRAY;
+	for (size_t i = 0; is_listed && i < list->elements; i++)
+		(void)add_replica(
+		    r, conn_field(list->element[i], "ip"), conn_field(list->element[i], "port"));
+	freeReplyObject(list);
+	conn_close(&c);
+	return is_listed;
+}
+
+static bool
+ask_sentinels(struct restore *r)
+{
+	for (int i = 0; i < r->target.set->n_sentinels; i++) {
+		if (add_known_replicas(r, &r->target.set->sentinel[i]))
+			return true;
+	}
+	return false;
+}
+
+/* ---- whether they have the data ---- */
+
+/* Each start of a master makes a new replication id, and a replica adopts it only with the data. */
+static void
+examine_replica(const struct restore *r, json_t *replica, const redisReply *master)
+{
+	struct svip_host host = { .port = (uint16_t)field_int(replica, "port", 0) };
+	struct target_info info = { 0 };
+	bool has_copied = field_true(replica, "confirms");
+
+	snprintf(host.name, sizeof(host.name), "%s", field_text(replica, "host", ""));
+	if (!has_copied) {
+		info = target_read_info(&r->target, &host);
+		has_copied = target_info_is(info.reply, "master_link_status", "up") &&
+		             target_info_is(info.reply, "master_replid",
+		                 tune_info_text(master, "master_replid"));
+	}
+	json_object_set_new(replica, "copied", json_boolean(has_copied));
+	json_object_set_new(replica, "is_down",
+	    json_boolean(
+	        info.failure == CONN_UNREACHABLE && json_object_get(replica, "confirms") == NULL));
+	freeReplyObject(info.reply);
+}
+
+/* Examines those that were down, or the others. Returns one that runs and lacks the data, or NULL. */
+static const char *
+find_lagging_replica(struct restore *r, const redisReply *master, bool among_down)
+{
+	const char *address, *lagging = NULL;
+	json_t *replica;
+
+	json_object_foreach(r->replicas, address, replica) {
+		if (field_true(replica, "is_down") != among_down || field_true(replica, "copied"))
+			continue;
+		examine_replica(r, replica, master);
+		if (!field_true(replica, "copied") && !field_true(replica, "is_down"))
+			lagging = address;
+	}
+	return lagging;
+}
+
+/* One host may be off. If all replicas are, the cluster is only being started. */
+static bool
+lacks_any_copy(const struct restore *r)
+{
+	const char *address;
+	const json_t *replica;
+
+	json_object_foreach(r->replicas, address, replica) {
+		if (field_true(replica, "copied"))
+			return false;
+	}
+	return json_object_size(r->replicas) > 1;
+}
+
+/* Returns what the proof still lacks, or NULL. A host that is off is slow to ask, so it is last. */
+static const char *
+find_obstacle(
+    struct restore *r, const redisReply *master, enum restore_master where, bool *is_listed)
+{
+	const char *lagging;
+
+	if (where != MASTER_HERE)
+		return "no majority of the Sentinels confirms this master yet. If the cluster is stopped, start Redis, Sentinel and svipd on all hosts now";
+	*is_listed = *is_listed || ask_sentinels(r);
+	if (!*is_listed)
+		return "no Sentinel lists the replicas: give the login in svipd.conf '+sentinel|replicas'";
+	add_connected_replicas(r, master);
+	lagging = find_lagging_replica(r, master, false) ?: find_lagging_replica(r, master, true);
+	if (lagging != NULL)
+		return text_of("the replica %s has not copied the data yet", lagging);
+	return lacks_any_copy(r) ? "no replica runs: start Redis on the other hosts" : NULL;
+}
+
+static const char *
+check_master(
+    const struct restore *r, const redisReply *info, enum restore_master where, const char *named)
+{
+	struct svip_host followed = target_get_master(info);
+
+	if (where == MASTER_ELSEWHERE || target_info_is(info, "role", "slave"))
+		return text_of(
+		    "Sentinel has replaced the master during the restore, as it does if the restart takes longer than down-after-milliseconds. Now %s",
+		    restore_cluster_refuse_host(
+		        r, where == MASTER_ELSEWHERE ? named : text_host(&followed)));
+	if (info != NULL && !target_info_is(info, "run_id", r->run_id))
+		return text_of(
+		    "%s has restarted since it has loaded the backup: see its log", r->target.name);
+	return NULL;
+}
+
+static void
+show_obstacle(const struct restore *r, const char *obstacle, svip_ms began)
+{
+	static char last[TEXT_MAX];
+
+	if (strcmp(obstacle, last) != 0)
+		progress_say(r->target.given, "waiting:  ", obstacle);
+	text_fit(last, sizeof(last), obstacle);
+	progress_show(text_of("waiting for the other hosts: %s", text_age(clock_ms() - began)));
+}
+
+const char *
+restore_proof_await_replicas(struct restore *r)
+{
+	svip_ms began = clock_ms(), deadline = compute_deadline(r);
+	bool is_listed = false, is_complete = false;
+
+	/* Asking the replicas takes time, so one more round then checks the master again. */
+	for (;;) {
+		struct target_info info = target_read_info(&r->target, &r->target.instance->redis);
+		const char *named, *why, *obstacle = NULL;
+		enum restore_master where = restore_cluster_find_master(r, &named);
+		bool is_proven;
+
+		why = check_master(r, info.reply, where, named);
+		is_proven =
+		    why == NULL && is_complete && info.reply != NULL && where == MASTER_HERE;
+		if (why == NULL && !is_proven)
+			obstacle =
+			    info.reply != NULL
+			        ? find_obstacle(r, info.reply, where, &is_listed)
+			        : text_of("%s does not answer (%s)", r->target.name, info.why);
+		r->evicted_keys = tune_info_number(info.reply, "evicted_keys");
+		freeReplyObject(info.reply);
+		if (why != NULL || is_proven)
+			return why;
+		is_complete = obstacle == NULL;
+		if (is_complete)
+			continue;
+		if (clock_ms() >= deadline)
+			return text_of("after %s, %s", text_age(clock_ms() - began), obstacle);
+		show_obstacle(r, obstacle, began);
+		if (progress_wait() > 0)
+			return PROGRESS_INTERRUPTED;
+	}
+}

@@ -1,0 +1,442 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Finds the unit of the local Redis, and the files that its next start will load. Stops and starts
+ * that unit. Must fail unless it is sure which unit and which files those are.
+ */
+#include "restore_in.h"
+
+#include <errno.h>
+#include <grp.h>
+#include <pwd.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "os/clock.h"
+#include "os/same_file.h"
+#include "svipctl/field.h"
+#include "svipctl/redis_conf.h"
+#include "svipctl/redis_file.h"
+#include "svipctl/units.h"
+#include "util/text.h"
+
+#define BY_HAND "follow \"Restore without systemd\" in OPERATE.md"
+/* A save point that is never reached. It only makes Redis save when it stops. */
+#define SAVE_AT_STOP "2000000000 2000000000"
+
+enum {
+	REWRITE_LIMIT_MS = 600000,
+	/* Redis answers for up to shutdown-timeout, 10 s by default, while its replicas catch up. */
+	REFUSAL_MS = 20000,
+};
+
+/* ---- what a start would read ---- */
+
+static bool
+is_stopped(const char *state)
+{
+	return strcmp(state, "inactive") == 0 || strcmp(state, "failed") == 0;
+}
+
+/* Copies the unit's redis.conf. Returns false if its own program is no Redis with such a file. */
+static bool
+find_file(const json_t *unit, char file[PATH_MAX])
+{
+	const char *arguments = units_list_server_arguments(unit);
+
+	(void)redis_file_read_word(&arguments, file);
+	return file[0] == '/' && !units_runs_sentinel(unit);
+}
+
+/* Copies the first word of a setting. The command line prevails; what it hides is left empty. */
+static const char *
+read_saved(const json_t *unit, const char *name, const char *built_in, char word[PATH_MAX])
+{
+	static struct redis_conf_setting line;
+	const char *why, *rest = line.value;
+	char file[PATH_MAX];
+
+	(void)find_file(unit, file);
+	why = redis_conf_find(file, name, strcmp(name, "replicaof") == 0 ? "slaveof" : NULL, &line);
+	if (!units_find_option(unit, name, line.value) && !line.is_found)
+		rest = built_in;
+	(void)redis_file_read_word(&rest, word);
+	return why != NULL ? text_of("the configuration of %s cannot be read: %s",
+	                         field_text(unit, "Id", "?"), why)
+	                   : NULL;
+}
+
+static bool
+would_listen(const struct target *t, const json_t *unit)
+{
+	bool has_tls = set_redis_auth(t->set, t->instance)->tls != NULL;
+	char word[PATH_MAX];
+
+	if (!find_file(unit, word))
+		return false;
+	(void)read_saved(unit, has_tls ? "tls-port" : "port", has_tls ? "0" : "6379", word);
+	return atoi(word) == t->instance->redis.port;
+}
+
+/* ---- the unit ---- */
+
+/* A stopped unit may be a leftover with old files. So it must be enabled, and the only such one. */
+static const char *
+find_silent_unit(const struct restore *r, json_t *units, const json_t **found)
+{
+	const struct target *t = &r->target;
+	const json_t *unit;
+	const char *name;
+	int n = 0;
+
+	json_object_foreach(units, name, unit) {
+		bool is_wanted = !field_is(unit, "WantedBy", "") ||
+		                 !is_stopped(field_text(unit, "ActiveState", ""));
+
+		if ((is_wanted || t->given->unit != NULL) && would_listen(t, unit)) {
+			*found = unit;
+			n++;
+		}
+	}
+	if (n == 1)
+		return NULL;
+	if (t->given->unit != NULL)
+		return text_of(
+		    "%s is masked or missing, or does not start a Redis on port %u with a configuration file: correct --unit, or " BY_HAND,
+		    markup_escape(t->given->unit), t->instance->redis.port);
+	return text_of(
+	    "%s is down, and %s a Redis on its port: name the right one with --unit, or " BY_HAND,
+	    t->name, n == 0 ? "no enabled and unmasked unit starts" : "several units start");
+}
+
+static const char *
+find_running_unit(
+    const struct restore *r, json_t *units, const redisReply *info, const json_t **found)
+{
+	long long pid = tune_info_number(info, "process_id");
+	char file[PATH_MAX];
+
+	*found = tune_shares_system(pid, NULL, "") ? tune_find_unit(units, (pid_t)pid, "") : NULL;
+	if (field_is(*found, "LoadState", "masked"))
+		return text_of(
+		    "the unit of %s is masked, so it could not start again: «systemctl unmask %s»; " RESTORE_AGAIN,
+		    r->target.name, text_shell(field_text(*found, "Id", "?")));
+	if (*found == NULL || !find_file(*found, file))
+		return text_of(
+		    "%s does not start %s directly and with a configuration file: " BY_HAND,
+		    r->target.given->unit != NULL ? markup_escape(r->target.given->unit)
+		                                  : "systemd",
+		    r->target.name);
+	if (!would_listen(&r->target, *found))
+		return text_of(
+		    "%s would restart on another port, or its configuration cannot be read: correct %s; " RESTORE_AGAIN,
+		    r->target.name, markup_escape(file));
+	return NULL;
+}
+
+static const char *
+read_owner(const json_t *unit, struct restore_layout *l)
+{
+	const char *user = field_is(unit, "User", "") ? "0" : field_text(unit, "User", "0");
+	const struct passwd *pw =
+	    user[strspn(user, "0123456789")] == '\0' ? getpwuid((uid_t)atol(user)) : getpwnam(user);
+	const struct group *group = getgrnam(field_text(unit, "Group", ""));
+
+	if (pw == NULL)
+		return text_of("the user %s of %s is unknown: " BY_HAND, markup_escape(user),
+		    field_text(unit, "Id", "?"));
+	l->user = pw->pw_uid;
+	l->group = group != NULL ? group->gr_gid : pw->pw_gid;
+	return NULL;
+}
+
+static const char *
+read_layout(const json_t *unit, struct restore_layout *l)
+{
+	char has_aof[PATH_MAX];
+	const char *why = read_saved(unit, "dir", "", l->directory) ?:
+	    read_saved(unit, "dbfilename", "dump.rdb", l->snapshot) ?:
+	    read_saved(unit, "appendfilename", "appendonly.aof", l->aof) ?:
+	    read_saved(unit, "appenddirname", "appendonlydir", l->aof_directory) ?:
+	    read_saved(unit, "appendonly", "no", has_aof);
+
+	if (why != NULL)
+		return why;
+	l->has_aof = strcasecmp(has_aof, "yes") == 0;
+	if (l->directory[0] != '/')
+		return text_of(
+		    "the configuration of %s has dir \"%s\", which is no absolute path: correct that; " RESTORE_AGAIN,
+		    field_text(unit, "Id", "?"), markup_escape(l->directory));
+	if (l->snapshot[0] == '\0' || l->aof[0] == '\0' || l->aof_directory[0] == '\0' ||
+	    has_aof[0] == '\0')
+		return text_of(
+		    "the configuration of %s names Redis' files with an empty value or a variable: " BY_HAND,
+		    field_text(unit, "Id", "?"));
+	return read_owner(unit, l);
+}
+
+static const char *
+read_unit(struct restore *r, const json_t *unit)
+{
+	/* For example: { path=/usr/bin/redis-server ; argv[]=... } */
+	const char *path = strchr(field_text(unit, "ExecStart", ""), '=') ?: "=", *why;
+	char word[PATH_MAX];
+
+	text_fit(r->unit, sizeof(r->unit), field_text(unit, "Id", "?"));
+	path++;
+	(void)redis_file_read_word(&path, r->program);
+	why = read_layout(unit, &r->layout) ?: read_saved(unit, "replicaof", "no", word);
+	if (why != NULL)
+		return why;
+	if (strcasecmp(word, "no") != 0)
+		return text_of(
+		    "%s would start as a replica of %s. If that is the master's host, run this command there. Otherwise remove replicaof from the configuration of %s; " RESTORE_AGAIN,
+		    r->target.name, markup_escape(word), r->unit);
+	(void)read_saved(unit, "databases", "16", word);
+	r->databases = atoll(word);
+	(void)read_saved(unit, "save", "3600", word);
+	r->saves_at_stop = r->layout.has_aof || word[0] != '\0';
+	r->persists_nothing = !r->saves_at_stop;
+	return NULL;
+}
+
+const char *
+restore_server_read_unit(const struct restore *r, const char *property)
+{
+	json_t *units = units_read_any(r->unit);
+	const char *value =
+	    text_of("%s", field_text(json_object_get(units, r->unit), property, ""));
+
+	json_decref(units);
+	return value;
+}
+
+/* ---- the running Redis ---- */
+
+static const char *
+connect_server(const struct restore *r, struct conn *c)
+{
+	const struct target *t = &r->target;
+
+	return tune_connect(c, set_redis_auth(t->set, t->instance), &t->instance->redis);
+}
+
+/* Returns a setting from text_of(), or `otherwise` if Redis lacks it or does not say. */
+static const char *
+read_running(const struct restore *r, const char *name, const char *otherwise)
+{
+	const char *value = NULL;
+	struct conn c;
+
+	if (connect_server(r, &c) == NULL)
+		(void)tune_get_setting(&c, name, &value);
+	conn_close(&c);
+	return value ?: otherwise;
+}
+
+static const char *
+set_running(const struct restore *r, const char *name, const char *value)
+{
+	struct conn c;
+	const char *why = connect_server(r, &c);
+	redisReply *reply = conn_command(&c, "CONFIG SET %s %s", name, value);
+
+	why = why ?: tune_check_reply(&c, reply);
+	freeReplyObject(reply);
+	conn_close(&c);
+	if (why == NULL)
+		return NULL;
+	return text_of(
+	    "%s would lose its present data when it stops, and its setting %s cannot be changed, because %s: give the login in svipd.conf '+config|set'; " RESTORE_AGAIN,
+	    r->target.name, name, markup_escape(why));
+}
+
+const char *
+restore_server_compare_files(const struct restore *r, const redisReply *info)
+{
+	const struct restore_layout *l = &r->layout;
+	const char *const settings[][2] = { { "dbfilename", l->snapshot },
+		{ "appendfilename", l->aof }, { "appenddirname", l->aof_directory } };
+	const char *differs = NULL;
+
+	if (!is_same_file(
+	        text_of("/proc/%lld/cwd", tune_info_number(info, "process_id")), l->directory))
+		differs = "dir";
+	if (target_info_is(info, "loading", "0") &&
+	    target_info_is(info, "aof_enabled", "1") != l->has_aof)
+		differs = "appendonly";
+	for (size_t i = 0; i < sizeof(settings) / sizeof(settings[0]); i++) {
+		if (strcmp(read_running(r, settings[i][0], settings[i][1]), settings[i][1]) != 0)
+			differs = settings[i][0];
+	}
+	if (differs == NULL)
+		return NULL;
+	return text_of(
+	    "%s runs with another value of %s than the configuration of %s has: make the two agree; " RESTORE_AGAIN,
+	    r->target.name, differs, r->unit);
+}
+
+static const char *
+inspect_running(struct restore *r, json_t *units, const redisReply *info)
+{
+	struct svip_host master = target_get_master(info);
+	const json_t *unit;
+	const char *why;
+
+	if (target_info_is(info, "role", "slave"))
+		return restore_cluster_refuse_host(r, text_host(&master));
+	why = find_running_unit(r, units, info, &unit) ?: read_unit(r, unit) ?: restore_server_compare_files(r, info);
+	if (why != NULL)
+		return why;
+	r->has_data = target_info_is(info, "loading", "0");
+	r->keys_before = target_count_keys(info);
+	r->memory = tune_info_number(info, "used_memory_dataset");
+	r->saves_at_stop =
+	    r->layout.has_aof ||
+	    (read_running(r, "save", r->saves_at_stop ? "yes" : "")[0] != '\0' &&
+	        strstr(read_running(r, "shutdown-on-sigterm", ""), "nosave") == NULL);
+	return NULL;
+}
+
+/* A process that runs, but cannot be asked, may have data that is in no file. */
+static const char *
+inspect_silent(struct restore *r, json_t *units, const struct target_info *info)
+{
+	const json_t *unit = NULL;
+	const char *why;
+
+	if (info->failure == CONN_UNREACHABLE) {
+		why = find_silent_unit(r, units, &unit);
+		if (why != NULL)
+			return why;
+	}
+	if (unit == NULL || field_is(unit, "ActiveState", "active"))
+		return text_of(
+		    "%s cannot be asked (%s): correct that, or stop its unit; " RESTORE_AGAIN,
+		    r->target.name, info->why);
+	return read_unit(r, unit);
+}
+
+const char *
+restore_server_inspect(struct restore *r)
+{
+	const struct target *t = &r->target;
+	json_t *units = units_read_any(t->given->unit ?: "*.service");
+	struct target_info info = target_read_info(t, &t->instance->redis);
+	const char *why;
+
+	r->has_data = false;
+	if (!units_have_systemd())
+		why = "systemd does not run here: " BY_HAND;
+	else if (units == NULL)
+		why =
+		    "systemctl does not show the units: make sure that «systemctl status» works; " RESTORE_AGAIN;
+	else if (info.reply != NULL)
+		why = inspect_running(r, units, info.reply);
+	else
+		why = inspect_silent(r, units, &info);
+	freeReplyObject(info.reply);
+	json_decref(units);
+	return why;
+}
+
+/* ---- stopping and starting ---- */
+
+/* Redis ignores a stop while it writes its first append-only file, as it does after a promotion. */
+static const char *
+await_rewrite(const struct restore *r)
+{
+	svip_ms deadline = clock_ms() + REWRITE_LIMIT_MS;
+
+	do {
+		struct target_info info = target_read_info(&r->target, &r->target.instance->redis);
+		bool is_rewriting = target_info_is(info.reply, "aof_rewrite_in_progress", "1") ||
+		                    target_info_is(info.reply, "aof_rewrite_scheduled", "1");
+
+		freeReplyObject(info.reply);
+		if (!is_rewriting)
+			return NULL;
+		progress_show("waiting until Redis has rewritten its append-only file");
+		if (progress_wait() > 0)
+			return PROGRESS_INTERRUPTED;
+	} while (clock_ms() < deadline);
+	return text_of(
+	    "%s does not finish rewriting its append-only file: see its log; " RESTORE_AGAIN,
+	    r->target.name);
+}
+
+const char *
+restore_server_prepare_stop(struct restore *r)
+{
+	if (!r->has_data)
+		return NULL;
+	if (r->layout.has_aof)
+		return await_rewrite(r);
+	if (r->saves_at_stop)
+		return NULL;
+	if (read_running(r, "shutdown-on-sigterm", NULL) != NULL)
+		return set_running(r, "shutdown-on-sigterm", "save");
+	return set_running(r, "save", SAVE_AT_STOP);
+}
+
+/* units_control() would lose the error, and its system(3) an interrupt. */
+static const char *
+run_systemctl(const struct restore *r, const char *verb)
+{
+	struct program p = { .argv = (const char *[]){
+		                 "systemctl", "--no-block", verb, "--", r->unit, NULL } };
+	const char *why = program_run(&p);
+
+	if (why == NULL && p.status != 0)
+		why =
+		    text_of("systemctl %s has failed: \"%s\"", verb, program_quote_line(p.output));
+	free(p.output);
+	return why;
+}
+
+/* Redis goes on if it cannot save, and systemd may wait for it without end. */
+static bool
+refuses_to_stop(const struct restore *r)
+{
+	struct target_info info = target_read_info(&r->target, &r->target.instance->redis);
+	bool refuses =
+	    info.reply != NULL && tune_info_number(info.reply, "shutdown_in_milliseconds") <= 0;
+
+	freeReplyObject(info.reply);
+	return refuses;
+}
+
+const char *
+restore_server_stop(const struct restore *r)
+{
+	svip_ms began = clock_ms();
+	const char *why;
+
+	/* systemd sends its signal only once for a stop, which an earlier run may have begun. */
+	if (strcmp(restore_server_read_unit(r, "ActiveState"), "deactivating") == 0) {
+		pid_t pid = (pid_t)atoi(restore_server_read_unit(r, "MainPID"));
+
+		if (pid > 0)
+			(void)kill(pid, SIGTERM);
+	}
+	why = run_systemctl(r, "stop");
+	while (why == NULL && !is_stopped(restore_server_read_unit(r, "ActiveState"))) {
+		progress_show(text_of("stopping Redis: %s%s", text_age(clock_ms() - began),
+		    progress_get_interrupts() > 0 ? "; interrupt again to leave it stopped" : ""));
+		if (progress_wait() > 1)
+			why = PROGRESS_INTERRUPTED;
+		else if (clock_ms() - began > REFUSAL_MS && refuses_to_stop(r))
+			why = text_of(
+			    "%s refuses to stop, as it does if it cannot save its data: correct what its log says; " RESTORE_AGAIN,
+			    r->target.name);
+	}
+	return why;
+}
+
+/* A unit that has failed too often starts only after a reset. */
+const char *
+restore_server_start(const struct restore *r)
+{
+	(void)run_systemctl(r, "reset-failed");
+	return run_systemctl(r, "start");
+}

@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Finds the master that a command is for, and asks its servers. Must never guess which of several
+ * masters is meant.
+ */
+#include "backup_in.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "conf/conf.h"
+#include "svipctl/client.h"
+#include "util/text.h"
+
+static const char *
+choose_instance(struct target *t, const char *name)
+{
+	const struct settings *set = t->set;
+	const char *names = "";
+
+	for (int i = 0; i < set->n_instances; i++) {
+		if (name != NULL ? strcmp(set->instance[i].name, name) == 0
+		                 : set->n_instances == 1) {
+			t->instance = &set->instance[i];
+			return NULL;
+		}
+		names = text_of("%s%s%s", names, i > 0 ? ", " : "", set->instance[i].name);
+	}
+	return text_of("%s has %s: put one of these names before the file: %s", set->file,
+	    name != NULL ? text_of("no vip \"%s\"", name) : "several masters", names);
+}
+
+bool
+target_open(struct target *t, const struct given *g)
+{
+	const char *why;
+
+	*t = (struct target){ .given = g, .set = tune_load_settings(g), .file = g->arg[g->n - 1] };
+	if (t->set == NULL)
+		return false;
+	why = choose_instance(t, g->n > 1 ? g->arg[0] : NULL);
+	if (why != NULL) {
+		tune_report_failure(g, why);
+		settings_free(t->set);
+		return false;
+	}
+	host_guess_server();
+	snprintf(t->name, sizeof(t->name), "Redis %s", svip_host_shown(&t->instance->redis));
+	return true;
+}
+
+void
+target_print_result(const struct target *t, json_t *result)
+{
+	json_t *all = json_pack("{s:i, s:b, s:s, s:s, s:o}", "schema", 1, "ok", true, "name",
+	    t->instance->name, "redis", text_host(&t->instance->redis), "file",
+	    json_string(t->file) ?: json_string(markup_escape(t->file)));
+
+	json_object_update(all, result);
+	client_print(all);
+	json_decref(all);
+	json_decref(result);
+}
+
+struct target_info
+target_read_info(const struct target *t, const struct svip_host *host)
+{
+	struct target_info info = { 0 };
+	struct conn c;
+	const char *why = tune_connect(&c, set_redis_auth(t->set, t->instance), host);
+
+	if (why == NULL) {
+		info.reply = conn_command(&c, "INFO");
+		why = tune_check_reply(&c, info.reply);
+	}
+	info.failure = c.failure;
+	conn_close(&c);
+	if (why != NULL) {
+		text_fit(info.why, sizeof(info.why), markup_escape(why));
+		freeReplyObject(info.reply);
+		info.reply = NULL;
+	} else if (host == &t->instance->redis) {
+		markup_set_server(
+		    target_info_is(info.reply, "valkey_version", "") ? MARKUP_REDIS : MARKUP_VALKEY,
+		    MARKUP_LOCAL);
+	}
+	return info;
+}
+
+bool
+target_info_is(const redisReply *info, const char *name, const char *value)
+{
+	return strcmp(tune_info_text(info, name), value) == 0;
+}
+
+struct svip_host
+target_get_master(const redisReply *info)
+{
+	struct svip_host master = { .port = (uint16_t)tune_info_number(info, "master_port") };
+
+	snprintf(master.name, sizeof(master.name), "%s", tune_info_text(info, "master_host"));
+	return master;
+}
+
+/* Each database that has keys has a line such as "db0:keys=5,expires=0,avg_ttl=0". */
+long long
+target_count_keys(const redisReply *info)
+{
+	static const char label[] = ":keys=";
+	const char *at = strstr(info->str ?: "", "# Keyspace") ?: "";
+	long long keys = 0;
+
+	while ((at = strstr(at, label)) != NULL) {
+		at += strlen(label);
+		keys += strtoll(at, NULL, 10);
+	}
+	return keys;
+}

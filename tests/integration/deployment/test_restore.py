@@ -1,0 +1,349 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""`svipctl restore` on hosts with systemd, and with every supported server."""
+
+import json
+import os
+import pty
+import shutil
+import subprocess
+import time
+
+import pytest
+from automatic import call
+from cluster import SENTINEL_PORT, Instance
+from netns import eventually
+from procedures import SAFE, DefaultUserHost, begin, fill, served
+from runbook import Redis62Host
+from servers import REDIS_PASSWORD, Protected, needs_systemd, write
+from upkeep import stop_servers, stop_svipd
+
+pytestmark = [pytest.mark.root, needs_systemd]
+
+QUICK = "repl-diskless-sync-delay 0\n"
+PERSISTENCE = {"snapshot": "", "aof": SAFE, "neither": 'save ""\n'}
+JOBS = Instance("jobs", 6380, ["10.77.0.51"])
+
+
+class Redis8Host(Redis62Host):
+    build = "redis-8.8"
+
+
+class ValkeyHost(Redis62Host):
+    build = "valkey-9.1"
+
+
+class TwoMastersHost(DefaultUserHost):
+    """Debian's template runs the second Redis, which shares the directory of the first."""
+
+    def _install_redis(self, owner, redis="", sentinel=""):
+        super()._install_redis(owner, redis, f"sentinel monitor jobs {self.c.address('h1')} 6380 2\n"
+                                             f"sentinel auth-pass jobs {REDIS_PASSWORD}\n")
+        conf = (self.root / "etc/redis/redis.conf").read_text().replace(" 6379\n", " 6380\n")
+        write(self.root / "etc/redis/redis-jobs.conf",
+              f"{conf}port 6380\ndbfilename jobs.rdb\nappendfilename appendonly.aof.jobs\n", *owner)
+        write(self.root / "etc/systemd/system/test.target.d/jobs.conf", "[Unit]\nWants=redis-server@jobs.service\n")
+
+
+def begin_restore(host, *args):
+    return subprocess.Popen(host.shell(f"echo $$ >pid; exec svipctl restore {' '.join(args)}"), text=True,
+                            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+
+
+def finish(process, status):
+    said = process.stdout.read()
+    process.communicate(timeout=200)
+    print(said)
+    assert process.returncode == status, said
+    return " ".join(said.split())
+
+
+def await_line(process, words):
+    assert any(words in line for line in process.stdout)
+
+
+def restore(host, *args, status=0):
+    """Returns the result in JSON."""
+    return json.loads(finish(begin_restore(host, "-j", "--yes", *args), status))
+
+
+def list_files(host):
+    return host.sh("find /var/lib/redis -printf '%p %i\\n' | sort")
+
+
+def refusal(host, *args):
+    """Returns the message of a failure that must have changed nothing."""
+    def look():
+        return list_files(host), host.sh("systemctl show -p MainPID 'redis-server*'")
+    before = look()
+    result = restore(host, *args, status=1)
+    assert look() == before and not result["paused"] and result["state"] == "No data was changed."
+    return result["message"]
+
+
+def keys(c, names=None, port=6379):
+    found = []
+    for name in names or c.nodes:
+        with c.redis(name, port) as r:
+            found.append(sorted(key for key in r.call("KEYS", "*") if key != "probe"))
+    return found
+
+
+def auto_failover(c):
+    return c.status("h1")["auto_failover"]
+
+
+def with_backup(make_cluster, redis=QUICK, kind=DefaultUserHost, **settings):
+    """h1 has a backup with the key "old". The cluster also has newer keys."""
+    c, *hosts = begin(make_cluster, "redis", redis, kind=kind, **settings)
+    hosts[0].sh("svipctl backup backup.rdb")
+    fill(c, "h1", "newer")
+    return c, *hosts
+
+
+def assert_restored(c, names=None):
+    assert keys(c, names) == [["old"]] * len(names or c.nodes)
+    time.sleep(4)  # auto-failover would have acted
+    assert (served(c), keys(c, names), auto_failover(c)) == ("h1", [["old"]] * len(names or c.nodes), "on")
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("persistence", PERSISTENCE)
+@pytest.mark.parametrize("kind", [Redis62Host, DefaultUserHost, Redis8Host, ValkeyHost],
+                         ids=["6.2", "packaged", "8", "valkey"])
+def test_a_restore_stays_and_keeps_the_old_data(make_cluster, kind, persistence):
+    c, h1, h2, h3 = with_backup(make_cluster, QUICK + PERSISTENCE[persistence], kind)
+    for _ in range(2):
+        call(c, "h1", "SET", "last-write", "1")
+        result = restore(h1, "backup.rdb")
+        assert [replica["copied"] for replica in result["replicas"]] == [True] * 2
+        assert (result["restored"], result["keys"], result["paused"]) == (True, 1, False)
+        h1.sh(f"grep -rq last-write {result['old_files']}")
+        assert_restored(c)
+    assert c.epoch() == 0
+    if persistence == "neither":
+        assert call(c, "h1", "CONFIG", "GET", "save")[1] == ""
+        h1.sh("test ! -e /var/lib/redis/dump.rdb")
+
+
+@pytest.mark.ci
+def test_one_of_two_masters_is_restored_and_the_other_notices_nothing(make_cluster):
+    c = make_cluster(kind=Protected, start=False, instances=[Instance(), JOBS])
+    h1, h2, h3 = hosts = [c.add(TwoMastersHost(c, name, {}, QUICK + SAFE)) for name in c.nodes]
+    for host in hosts:
+        host.sh("svipctl wait-ready 90")
+    with c.redis("h1", JOBS.port) as jobs:
+        jobs.call("SET", "job", "1")
+        h2.sh("svipctl backup jobs jobs.rdb")
+        jobs.call("MSET", "job", "2", "newer", "1")
+    h1.sh("svipctl handover jobs --to " + c.address("h2"))
+    h2.sh("svipctl wait-ready 90")
+    shutil.copy(h2.path("/root/jobs.rdb"), h1.path("/root"))
+    writer = c.writer(rate=50, timeout=2)
+    with c.redis("h2") as replica:
+        list_first_files = "ls -i /var/lib/redis/appendonlydir/appendonly.aof.[0-9m]*"
+        first_files = h2.sh(list_first_files)
+
+        assert f"the master of jobs is {c.address('h2')}:6380: copy the file" in refusal(h1, "jobs", "jobs.rdb")
+        assert f"the master of mymaster is {c.address('h1')}:6379" in refusal(h2, "mymaster", "jobs.rdb")
+        assert "several masters" in restore(h2, "jobs.rdb", status=1)["message"]
+        result = restore(h2, "jobs", "jobs.rdb")
+        assert (result["unit"], result["keys_before"]) == ("redis-server@jobs.service", 2)
+        assert keys(c, port=JOBS.port) == [["job"]] * 3
+
+        h2.sh("svipctl auto-failover pause; systemctl stop redis-server@jobs")
+        result = restore(h2, "jobs", "jobs.rdb")
+        assert (result["unit"], result["keys_before"]) == ("redis-server@jobs.service", None)
+        assert auto_failover(c) == "paused"
+        assert replica.call("PING") and h2.sh(list_first_files) == first_files
+    writer.wait_writing()
+    with c.redis("h1") as master:
+        assert writer.missing(master) == []
+    numbers = [ack[0] for ack in writer.acks()]
+    assert numbers == list(range(numbers[0], numbers[-1] + 1)), "no request has failed"
+    assert (c.holders(), c.epoch(), c.holders(JOBS.vips[0])) == ({"h1"}, 0, {"h2"})
+
+
+@pytest.mark.soak
+def test_nothing_changes_before_all_checks_have_passed_and_the_operator_agrees(make_cluster):
+    c, h1, h2, h3 = with_backup(make_cluster)
+    h1.sh("head -c -20 backup.rdb >short; gzip <backup.rdb >packed; : >empty; mkfifo pipe;"
+          "sed '1s/^REDIS..../REDIS0099/' backup.rdb >future; (cat backup.rdb; echo SET a 1) >aof")
+    for file, words in {"missing": "No such file", "short": "Unexpected EOF", "packed": "Wrong signature",
+                        "empty": "damaged", "pipe": "not a regular file", "future": "format version 99",
+                        "aof": "goes on for 8 bytes"}.items():
+        assert words in refusal(h1, file)
+
+    with c.redis("h1") as r:
+        r.call("SELECT", 9)
+        r.call("SET", "far", "1")
+    h1.sh("svipctl backup far.rdb; cp /etc/redis/redis.conf good.conf")
+    for line, words in {"databases 4": "database 9", "dbfilename other.rdb": "another value of dbfilename",
+                        "appendonly yes": "another value of appendonly", "dir /tmp": "another value of dir",
+                        "dir ./": "no absolute path", "port 7000": "another port",
+                        "replicaof 10.77.0.12 6379": "would start as a replica of 10.77.0.12"}.items():
+        h1.sh(f"echo {line} | cat good.conf - >/etc/redis/redis.conf")
+        assert words in refusal(h1, "far.rdb")
+    h1.sh("cat good.conf >/etc/redis/redis.conf; systemctl mask --runtime redis-server")
+    assert "systemctl unmask redis-server.service" in refusal(h1, "backup.rdb")
+    h1.sh("systemctl unmask --runtime redis-server")
+    assert "does not start" in refusal(h1, "--unit", "redis-sentinel", "backup.rdb")
+
+    before = list_files(h1)
+    said = finish(begin_restore(h1, "--dry-run", "--yes", "backup.rdb"), 3)
+    assert "which has 52 keys" in said and "which has 1 key " in said and "/var/lib/redis/before-restore-" in said
+    assert "add --yes" in finish(begin_restore(h1, "backup.rdb"), 3)
+
+    def answer(word, meanwhile=":"):
+        keyboard, terminal = pty.openpty()
+        process = subprocess.Popen(h1.shell("exec svipctl restore backup.rdb"), stdin=terminal, stdout=terminal,
+                                   stderr=subprocess.PIPE, text=True)
+        shown = b""
+        while not shown.endswith(b"[y/N] "):
+            shown += os.read(keyboard, 4096)
+        assert "another restore is running" in refusal(h1, "backup.rdb")
+        h1.sh(meanwhile)
+        os.write(keyboard, word + b"\n")
+        said = process.communicate(timeout=60)[1]
+        os.close(keyboard)
+        os.close(terminal)
+        return process.returncode, said
+
+    assert answer(b"") == (3, "")
+    assert "has changed since it was checked" in answer(b"y", "touch backup.rdb")[1]
+    assert list_files(h1) == before
+    assert f"is {c.address('h2')}:6379" in answer(b"y", f"svipctl handover --to {c.address('h2')}")[1]
+    assert len(keys(c, ["h2"])[0]) == 51
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("persistence", PERSISTENCE)
+def test_the_old_files_return_if_redis_cannot_load_the_backup(make_cluster, persistence):
+    """The checker does not notice a key that is there twice."""
+    c, h1, h2, h3 = with_backup(make_cluster, QUICK + PERSISTENCE[persistence])
+    sound = h1.path("/root/backup.rdb").read_bytes()
+    h1.path("/root/twice.rdb").write_bytes(sound[:-9] + b"\0\3old\1x\xff" + bytes(8))
+    result = restore(h1, "twice.rdb", status=1)
+    assert "has ended instead of loading" in result["message"]
+    assert "starting again with its old files" in result["state"] and auto_failover(c) == "on"
+    for host in h1, h2, h3:
+        host.sh("svipctl wait-ready 90")
+    assert [len(found) for found in keys(c)] == [51] * 3 and "restore" not in list_files(h1)
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("persistence", ["snapshot", "aof"])
+def test_running_it_again_finishes_a_restore_that_was_interrupted(make_cluster, persistence):
+    c, h1, h2, h3 = with_backup(make_cluster, QUICK + PERSISTENCE[persistence])
+    call(c, "h2", "CONFIG", "SET", "masterauth", "outdated")  # No run can succeed yet.
+    write(h1.path("/etc/systemd/system/redis-server.service.d/slow.conf"),
+          "[Service]\nExecStopPost=+/bin/sh -c 'until rm /root/go; do sleep 0.2; done'\n")
+    h1.sh("systemctl daemon-reload")
+
+    def interrupt_the_stop(how):
+        process = begin_restore(h1, "--yes", "backup.rdb")
+        h1.sh('until [ "$(systemctl show -P SubState redis-server)" = stop-post ]; do sleep 0.1; done;'
+              f"kill -{how} $(cat pid); touch go")
+        return process
+
+    interrupt_the_stop("KILL").communicate()
+    assert auto_failover(c) == "paused"
+    process = begin_restore(h1, "--yes", "backup.rdb")
+    await_line(process, "waiting:")
+    h1.sh("kill -TERM $(cat pid)")
+    assert "This Redis has loaded the backup, but the other hosts may still" in finish(process, 1)
+    said = finish(interrupt_the_stop("TERM"), 1)
+    assert "Run this command again" in said and "auto-failover stays paused" in said
+    eventually(lambda: keys(c, ["h1"]) == [["old"]], "the interrupt has not left Redis stopped", patience=30)
+
+    call(c, "h2", "CONFIG", "SET", "masterauth", REDIS_PASSWORD)
+    h1.sh("rm /etc/systemd/system/redis-server.service.d/slow.conf; systemctl daemon-reload")
+    assert "an unfinished restore has paused" in finish(begin_restore(h1, "--yes", "backup.rdb"), 0)
+    assert_restored(c)
+    h1.sh("grep -rq newer49 /var/lib/redis/before-restore-*; ! ls /var/lib/redis/restore-*")
+
+
+@pytest.mark.soak
+def test_a_restore_that_sentinel_undoes_is_a_failure(make_cluster):
+    c, h1, h2, h3 = with_backup(make_cluster)
+    for name in c.nodes:
+        with c.redis(name, SENTINEL_PORT) as sentinel:
+            sentinel.call("SENTINEL", "SET", "mymaster", "down-after-milliseconds", 2000)
+    write(h1.path("/etc/systemd/system/redis-server.service.d/slow.conf"),
+          "[Service]\nExecStartPre=+/bin/sh -c 'until [ -e /root/go ]; do sleep 0.2; done'\n")
+    h1.sh("systemctl daemon-reload")
+    process = begin_restore(h1, "--yes", "backup.rdb")
+    c.wait_named("h1", patience=60)
+    h1.sh("touch go")
+    said = finish(process, 1)
+    assert "Sentinel has replaced the master" in said and f"is {c.address(c.named())}:6379" in said
+    assert "restored:" not in said and auto_failover(c) == "on"
+    assert served(c, "newer49") != "h1"
+
+
+@pytest.mark.soak
+def test_a_start_that_ignores_the_backup_is_a_failure(make_cluster):
+    c, h1, h2, h3 = with_backup(make_cluster)
+    write(h1.path("/etc/systemd/system/redis-server.service.d/wipe.conf"),
+          "[Service]\nExecStartPre=+/bin/rm /var/lib/redis/dump.rdb\n")
+    h1.sh("systemctl daemon-reload")
+    result = restore(h1, "backup.rdb", status=1)
+    assert "has started without reading the backup" in result["message"] and not result["restored"]
+    h1.sh(f"grep -rq newer49 {result['old_files']}")
+
+
+@pytest.mark.soak
+def test_no_file_is_replaced_unless_redis_has_saved_its_data(make_cluster):
+    c, h1, h2, h3 = with_backup(make_cluster)
+    h1.sh("rm -f /var/lib/redis/dump.rdb; mkdir /var/lib/redis/dump.rdb")
+    result = restore(h1, "backup.rdb", status=1)
+    assert "refuses to stop" in result["message"] and auto_failover(c) == "on"
+    assert len(keys(c)[0]) == 51
+    h1.sh("rmdir /var/lib/redis/dump.rdb")
+    h1.sh(f"grep -rq newer49 {restore(h1, 'backup.rdb')['old_files']}")
+    assert_restored(c)
+
+    fill(c, "h1", "newest")
+    call(c, "h1", "CONFIG", "SET", "rdb-key-save-delay", "1000000")
+    write(h1.path("/etc/systemd/system/redis-server.service.d/hasty.conf"), "[Service]\nTimeoutStopSec=2\n")
+    h1.sh("systemctl daemon-reload")
+    result = restore(h1, "backup.rdb", status=1)
+    assert "stopped without saving" in result["message"] and result["old_files"] is None
+    assert served(c, "newest49") != "h1"
+
+
+@pytest.mark.soak
+def test_success_waits_for_a_replica_that_runs_but_not_for_a_host_that_is_off(make_cluster):
+    c, h1, h2, h3 = with_backup(make_cluster)
+    h3.switch_off()
+    call(c, "h2", "CONFIG", "SET", "masterauth", "outdated")
+    process = begin_restore(h1, "--yes", "backup.rdb")
+    await_line(process, f"{c.address('h2')}:6379 has not copied")
+    assert auto_failover(c) == "paused"
+    call(c, "h2", "CONFIG", "SET", "masterauth", REDIS_PASSWORD)
+    assert f"{c.address('h3')}:6379 cannot be reached" in finish(process, 0)
+    assert_restored(c, ["h1", "h2"])
+    h3.switch_on()
+    h3.sh("svipctl wait-ready 90")
+    assert_restored(c)
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("persistence", PERSISTENCE)
+def test_a_stopped_cluster_is_restored_although_a_host_comes_late(make_cluster, persistence):
+    c, *hosts = with_backup(make_cluster, PERSISTENCE[persistence])
+    h1, h2, h3 = hosts
+    stop_svipd(c, hosts)
+    stop_servers(hosts)
+    assert "systemctl start redis-sentinel svipd" in refusal(h1, "backup.rdb")
+    shutil.copy(h1.path("/root/backup.rdb"), h3.path("/root"))
+    h3.sh("systemctl start svipd")
+    assert c.address("h1") in refusal(h3, "backup.rdb")
+    h3.sh("systemctl stop svipd")
+
+    h1.sh("systemctl start redis-sentinel svipd")
+    process = begin_restore(h1, "--yes", "backup.rdb")
+    await_line(process, "waiting:")
+    h2.sh("systemctl start redis-server redis-sentinel svipd")
+    finish(process, 0)
+    h3.sh("systemctl start redis-server redis-sentinel svipd; svipctl wait-ready 90")
+    assert_restored(c)
