@@ -276,15 +276,17 @@ needrestart -l -r a
 
 def test_redis_starts_and_stops_after_svipd_has_lost_its_keeper_of_edits(make_cluster):
     c, hosts = debians(make_cluster)
-    follow_the_readme(c, hosts, "deb/svipd_*.deb", tune=True)
     h3, keeper = hosts["h3"], "svipd-edits@redis-server"
     shutil.copy(built("deb/svipd_*.deb"), h3.path("/root/new.deb"))
+    h3.sh("dpkg -i new.deb")
+    h3.configure_svipd()
+    h3.sh("chown svipd: /etc/svipd/*; systemctl start svipd; svipctl tune --yes")
     pid = h3.sh(f"systemctl show -P MainPID {keeper}")
     assert h3.sh(f"dpkg -i new.deb >/dev/null; systemctl show -P MainPID {keeper}") == pid != "0\n", "an upgrade forgets no edit"
     h3.sh("dpkg-deb -R new.deb old; find old -name 'svipd-edits@*' -delete; dpkg-deb -Znone -b old old.deb")
     for step in "dpkg -i old.deb", "dpkg -i new.deb", "dpkg -r svipd", "dpkg -P svipd":
         h3.sh(f"{step}; systemctl restart redis-server; systemctl stop redis-server; systemctl start redis-server")
-        assert h3.sh("systemctl --failed --no-legend 'svipd*' 'redis*'") == ""
+        assert h3.sh("systemctl list-units --failed --no-legend 'svipd*' 'redis*'") == ""
     assert h3.systemctl("is-active", keeper)[1] == "inactive\n"
     assert h3.sh("find /etc/systemd -name 'svipd-edits*'") == ""
 
