@@ -128,7 +128,7 @@ check_answer(json_t *answer, const char *verb)
 	return why;
 }
 
-/* svipd refuses a pause that puts a replica's data at risk. A restore is meant to overwrite that. */
+/* A restore must work while a host is off, even if another master's replicas are waiting for it. */
 const char *
 restore_cluster_pause(struct restore *r)
 {
@@ -136,6 +136,8 @@ restore_cluster_pause(struct restore *r)
 	const char *why;
 
 	if (field_is(answer, "error", "pause-refused")) {
+		progress_say(r->target.given, "warning:  ",
+		    "a blocked replica waits for a master whose svipd is not heard, and would copy that master during the pause even if it is empty: do not start that master's Redis until this command has ended");
 		json_decref(answer);
 		answer = ask_svipd(r, "auto-failover pause force");
 	}

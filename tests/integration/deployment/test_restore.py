@@ -125,12 +125,17 @@ def test_a_restore_stays_and_keeps_the_old_data(make_cluster, kind, persistence)
         h1.sh("test ! -e /var/lib/redis/dump.rdb")
 
 
-@pytest.mark.ci
-def test_one_of_two_masters_is_restored_and_the_other_notices_nothing(make_cluster):
+def with_two_masters(make_cluster):
     c = make_cluster(kind=Protected, start=False, instances=[Instance(), JOBS])
-    h1, h2, h3 = hosts = [c.add(TwoMastersHost(c, name, {}, QUICK + SAFE)) for name in c.nodes]
+    hosts = [c.add(TwoMastersHost(c, name, {}, QUICK + SAFE)) for name in c.nodes]
     for host in hosts:
         host.sh("svipctl wait-ready 90")
+    return c, *hosts
+
+
+@pytest.mark.ci
+def test_one_of_two_masters_is_restored_and_the_other_notices_nothing(make_cluster):
+    c, h1, h2, h3 = with_two_masters(make_cluster)
     with c.redis("h1", JOBS.port) as jobs:
         jobs.call("SET", "job", "1")
         h2.sh("svipctl backup jobs jobs.rdb")
@@ -161,6 +166,26 @@ def test_one_of_two_masters_is_restored_and_the_other_notices_nothing(make_clust
     numbers = [ack[0] for ack in writer.acks()]
     assert numbers == list(range(numbers[0], numbers[-1] + 1)), "no request has failed"
     assert (c.holders(), c.epoch(), c.holders(JOBS.vips[0])) == ({"h1"}, 0, {"h2"})
+
+
+@pytest.mark.soak
+def test_the_pause_is_forced_while_the_replicas_of_another_master_wait_for_its_host(make_cluster):
+    c, h1, h2, h3 = with_two_masters(make_cluster)
+    h1.sh(f"svipctl backup mymaster backup.rdb; svipctl handover jobs 60 --to {c.address('h3')}; svipctl wait-ready 90")
+    with c.redis("h1", JOBS.port) as one, c.redis("h2", JOBS.port) as other, c.redis("h3", JOBS.port) as master:
+        master.call("CONFIG", "SET", "min-replicas-to-write", "0")
+        for replica in one, other:
+            replica.call("CONFIG", "SET", "masterauth", "outdated")
+            replica.call("CLIENT", "KILL", "TYPE", "master")
+        eventually(lambda: master.call("INCR", "job") and all(
+            replica.call("CONFIG", "GET", "replica-priority")[1] == "0" for replica in (one, other)),
+            "both replicas are blocked", patience=90, every=0.5)
+    h3.switch_off()
+    eventually(lambda: c.peer("h1", "h3")["state"] == "silent", "h1 misses h3", patience=60)
+    eventually(lambda: "--force" in h1.sh("! svipctl auto-failover pause || svipctl auto-failover resume"),
+               "a plain pause is refused", patience=60, every=1)
+    assert "warning: a blocked replica" in finish(begin_restore(h1, "--yes", "mymaster", "backup.rdb"), 0)
+    assert auto_failover(c) == "on"
 
 
 @pytest.mark.soak
