@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * `svipctl backup`: has the server's client fetch a snapshot, and the server's checker read it. Must
+ * `svipctl backup`: has the server's client fetch a snapshot, and its checker read it. Must
  * work without svipd, replace no file, and leave none under the given name unless it is sound.
  */
 #include "backup_in.h"
@@ -67,8 +67,8 @@ await_offset(const struct target *t, long long wanted)
 }
 
 /*
- * A link counts as up until repl-timeout has passed, so this also compares with the master. One that
- * only refuses the login gives no reason to doubt the link.
+ * A link counts as up until repl-timeout has passed, so this also asks the master. One that only
+ * refuses the login gives no reason to doubt the link.
  */
 static const char *
 check_replica(const struct target *t, const redisReply *own)

@@ -26,7 +26,7 @@ enum { MB = 1 << 20 };
 
 /* From now on, SIGINT, SIGTERM and SIGHUP are only counted, so that the command can clean up. */
 void progress_count_interrupts(void);
-/* These return the interrupts so far. A wait lasts a moment, or until an interrupt or that event. */
+/* These return the interrupts so far. A wait is short, and an interrupt ends it. */
 int progress_wait(void);
 int progress_wait_for_child(void);
 int progress_get_interrupts(void);
@@ -75,7 +75,7 @@ struct program {
 	const char *const *argv;
 	int file;             /* 0: none */
 	const char *password; /* for the server's client; NULL or empty: none */
-	/* Called a few times a second. A failure ends the program. NULL: only its end is awaited. */
+	/* Called a few times a second. A failure ends the program. It may be NULL. */
 	const char *(*on_wait)(void *ctx);
 	void *ctx;
 	/* The results: the exit status, and all that it has printed, which the caller frees. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Asks svipd where the master is, and has it pause auto-failover: svipd takes a restore for a crash
- * with a loss of data, and would promote a replica. Must not end a pause that an operator has begun.
+ * with a loss of data, and would promote a replica. Must not end an operator's pause.
  */
 #include "restore_in.h"
 

@@ -23,7 +23,7 @@
 
 enum { CHUNK = 16 * MB };
 
-/* ---- Redis' user owns the directory, and could put links there, so root must not act in it ---- */
+/* ---- Redis' user could put links into the directory, so root must not act in it ---- */
 
 static void
 assume_user(const struct restore *r)
@@ -358,7 +358,7 @@ restore_files_swap(struct restore *r)
 	return resume_own_user(why);
 }
 
-/* What Redis has made of the new file goes first, because it would hide or mix with the old ones. */
+/* What Redis has made of the new file goes first, because it would mix with the old ones. */
 static const char *
 swap_files_back(const struct restore *r, int old)
 {

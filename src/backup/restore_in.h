@@ -8,8 +8,8 @@
  *   restore_files    the files in Redis' directory
  *   restore_cluster  what svipd knows of the master, and the pause of auto-failover
  *
- * Every run does all steps, so running the command again finishes a restore from any state. All that
- * one run leaves for the next is a mark, which says that the pause is a restore's.
+ * Every run does all steps, so running the command again finishes a restore from any state. A run
+ * leaves only a mark for the next, which says that the pause is a restore's.
  */
 #ifndef RESTORE_IN_H
 #define RESTORE_IN_H
@@ -55,7 +55,7 @@ struct restore {
 	enum { PAUSE_UNNEEDED, PAUSE_OPERATORS, PAUSE_EARLIER, PAUSE_TO_BEGIN } pause;
 	bool is_paused;
 
-	/* restore_proof.c: each replica by its address, with `copied` and what else is known of it */
+	/* restore_proof.c: each replica by its address, with `copied` and other facts */
 	json_t *replicas;
 	char run_id[SVIP_NAME_MAX]; /* of the process that has loaded the backup */
 	long long evicted_keys;

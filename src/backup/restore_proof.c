@@ -126,7 +126,7 @@ add_connected_replicas(struct restore *r, const redisReply *info)
 	}
 }
 
-/* Sentinel also knows the replicas that have not connected yet. Returns false if it does not say. */
+/* Sentinel also knows replicas that have not connected yet. Returns false if it does not say. */
 static bool
 add_known_replicas(struct restore *r, const struct svip_host *sentinel)
 {
@@ -179,7 +179,7 @@ examine_replica(const struct restore *r, json_t *replica, const redisReply *mast
 	freeReplyObject(info.reply);
 }
 
-/* Examines those that were down, or the others. Returns one that runs and lacks the data, or NULL. */
+/* Examines those that were down, or the others. Returns one that runs without the data, if any. */
 static const char *
 find_lagging_replica(struct restore *r, const redisReply *master, bool among_down)
 {

@@ -26,7 +26,7 @@
 
 enum {
 	REWRITE_LIMIT_MS = 600000,
-	/* Redis answers for up to shutdown-timeout, 10 s by default, while its replicas catch up. */
+	/* Redis answers for up to shutdown-timeout, 10 s by default, while replicas catch up. */
 	REFUSAL_MS = 20000,
 };
 
