@@ -100,9 +100,34 @@ parse_keys(const char *path, const char *content, size_t size, struct set_keys *
 	return why;
 }
 
+/* Returns how many of the keys are the same in both files, and in the same place. */
+static int
+count_common_keys(const struct set_keys *a, const struct set_keys *b)
+{
+	int n = 0;
+
+	while (n < a->n && n < b->n &&
+	       sodium_memcmp(a->key[n].bytes, b->key[n].bytes, SVIP_KEY_LEN) == 0)
+		n++;
+	return n;
+}
+
+static void
+refuse_other_keys(const char *path, const struct set_keys *ours, const struct set_keys *theirs)
+{
+	int common = count_common_keys(ours, theirs);
+
+	if (common == 0)
+		export_format_refuse(path,
+		    "this host has another key, so it may belong to another cluster: check the host's address, and that the export is recent; to reuse the host, stop its svipd, and move the files of its configuration away");
+	if (common != ours->n || common != theirs->n)
+		export_format_refuse(path,
+		    "has the export's first key, but differs in a further one, and the import never changes a key file: follow \"The cluster key\" in OPERATE.md until all hosts have the same keys, and export again");
+}
+
 /*
- * Returns false if this host has no key, and true if it sends with the export's. A host with
- * another key may be a node of a running cluster, so that is refused.
+ * Returns false if this host has no key, and true if it has the export's keys. A host with another
+ * key may be a node of a running cluster, so that is refused.
  */
 static bool
 check_key(const char *path, const char *content, size_t size)
@@ -117,10 +142,10 @@ check_key(const char *path, const char *content, size_t size)
 	n = conf_slurp(path, text, CONF_KEY_FILE_MAX, NULL);
 	if (n < 0 && n != -ENOENT)
 		refuse_unreadable(path, (int)-n);
-	if (n >= 0 && (parse_keys(path, text, (size_t)n, &ours) != NULL ||
-	                  sodium_memcmp(ours.key[0].bytes, theirs.key[0].bytes, SVIP_KEY_LEN) != 0))
-		export_format_refuse(path,
-		    "this host has another key, so it may belong to another cluster: check the host's address, and that the export is recent; to reuse the host, stop its svipd, and move the files of its configuration away");
+	if (n >= 0 && parse_keys(path, text, (size_t)n, &ours) != NULL)
+		ours.n = 0;
+	if (n >= 0)
+		refuse_other_keys(path, &ours, &theirs);
 	sodium_memzero(text, sizeof(text));
 	sodium_memzero(&theirs, sizeof(theirs));
 	sodium_memzero(&ours, sizeof(ours));

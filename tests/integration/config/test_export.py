@@ -202,6 +202,16 @@ def test_a_host_of_another_cluster_keeps_its_files(hosts):
     second.assert_refuses(first.export(), "svipd.conf: differs from the export's")
 
 
+def test_a_key_file_that_differs_in_a_further_key_is_refused(hosts):
+    first, second = hosts
+    for theirs, ours in ([KEY], [KEY, OTHER_KEY]), ([KEY, OTHER_KEY], [KEY]), ([KEY, OTHER_KEY], [KEY, "c" * 32 + "d" * 32]):
+        first.write("key", "\n".join(theirs).encode())
+        second.write("key", "\n".join(ours).encode())
+        second.assert_refuses(first.export(), "differs in a further one")
+    second.write("key", f"{KEY}\r\n{OTHER_KEY}\r\n".encode())
+    assert second.run("import", first.export()).returncode == 0
+
+
 def test_a_host_with_the_same_key_gets_the_new_files_and_keeps_the_old(hosts):
     first, second = hosts
     second.configure("lease = 3s")
