@@ -23,7 +23,7 @@ static const char allowed[] =
     "ftruncate64 getcwd getdents getdents64 ioctl _llseek lseek lstat lstat64 "
     "newfstatat open openat pipe pipe2 pread64 pwrite64 read readlink readlinkat "
     "readv rename renameat renameat2 sendfile sendfile64 stat stat64 statfs statfs64 statx "
-    "umask unlink unlinkat write writev "
+    "symlink symlinkat umask unlink unlinkat write writev "
     /* sockets; socket(2) is below */
     "accept accept4 bind connect getpeername getsockname getsockopt listen recv recvfrom "
     "recvmmsg recvmmsg_time64 recvmsg send sendmmsg sendmsg sendto setsockopt shutdown "

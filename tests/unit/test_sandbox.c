@@ -109,6 +109,13 @@ open_packet(void)
 	return fd >= 0 ? close(fd) : errno == EPERM ? 0 : -1;
 }
 
+/* A start that fails leaves such a link. This one exists, so the call changes nothing. */
+static int
+make_a_link(void)
+{
+	return symlink("1", "/");
+}
+
 static void *
 work(void *arg)
 {
@@ -138,6 +145,7 @@ static const struct attempt {
 	{ "getaddrinfo", look_up_a_name, { 0, 0 } },
 	{ "fork", have_a_child, { 0, 0 } },
 	{ "packet socket", open_packet, { 0, ENOSYS } },
+	{ "symlink", make_a_link, { EEXIST, EEXIST } },
 	{ "thread", have_a_thread, { 0, 0 } },
 	{ "netlink", open_netlink, { 0, 0 } },
 };

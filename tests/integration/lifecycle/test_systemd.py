@@ -3,6 +3,7 @@
 
 import re
 import shutil
+import socket
 import time
 from pathlib import Path
 
@@ -10,7 +11,7 @@ import pytest
 from clouds import Hetzner
 from cluster import REPO, Instance, program
 from machine import Machine, cgroups
-from netns import eventually
+from netns import eventually, inside
 from routed import Subnets
 
 # svipd on the master's host starts late or stays away, and the master must stay there.
@@ -122,6 +123,18 @@ def test_a_start_that_can_not_work_is_tried_ever_more_seldom(others):
     eventually(lambda: "failed to start" in m.systemctl("status", "svipd")[1], "the status says so", every=0.2)
     conf.write_text(conf.read_text().replace("nonsense = 1\n", ""))
     c.wait_holder("h1")
+
+
+def test_a_start_that_fails_behind_the_filter_of_system_calls_backs_off_too(others):
+    c = others
+    with inside(c.hosts["h1"].ns):
+        intruder = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+    with intruder:
+        intruder.bind(("0.0.0.0", 8386))
+        m = with_svipd(c, CAPABILITIES)
+        eventually(lambda: m.says("in use"), m.journal, every=0.2)
+        eventually(lambda: "failed to start" in m.systemctl("status", "svipd")[1], "it waits before the next start", every=0.2)
+    c.wait_holder("h1", patience=60)
 
 
 def test_without_the_capabilities_it_is_not_even_tried(others):
