@@ -45,14 +45,11 @@ generate_masters_cli(struct generate_conn *sentinel, const struct given *g)
 	redisReply *r = generate_command(sentinel, "INFO server");
 	bool valkey =
 	    r != NULL && r->type == REDIS_REPLY_STRING && strstr(r->str, "valkey_version:") != NULL;
-	const char *tls = "";
+	const char *tls = g->ca_file == NULL ? ""
+	                                     : markup_cli_tls(g->ca_file, g->cert_file, g->key_file,
+	                                           g->server_name);
 
 	freeReplyObject(r);
-	if (g->cert_file != NULL)
-		tls = text_of(
-		    " --cert %s --key %s", text_shell(g->cert_file), text_shell(g->key_file));
-	if (g->ca_file != NULL)
-		tls = text_of(" --tls --cacert %s%s", text_shell(g->ca_file), tls);
 	return text_of("%s%s-cli -h %s -p %u%s%s%s",
 	    !sentinel->logged_in && getenv("REDISCLI_AUTH") != NULL ? MARKUP_NO_AUTH : "",
 	    valkey ? "valkey" : "redis", sentinel->host.name, sentinel->host.port, tls,

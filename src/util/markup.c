@@ -142,16 +142,28 @@ markup_cli_env(const struct settings *set, const struct set_auth *auth)
 	return exported ? MARKUP_NO_AUTH : "";
 }
 
+static const char *
+format_option(const char *name, const char *value)
+{
+	return value == NULL || value[0] == '\0' ? "" : text_of(" %s %s", name, text_shell(value));
+}
+
+/* From Redis 8.12 on, the client verifies the name after --sni, or else the host. */
+const char *
+markup_cli_tls(const char *ca_file, const char *cert_file, const char *key_file, const char *name)
+{
+	return text_of(" --tls%s%s%s%s", format_option("--cacert", ca_file),
+	    format_option("--cert", cert_file), format_option("--key", key_file),
+	    format_option("--sni", name));
+}
+
 const char *
 markup_cli(const struct settings *set, const struct set_auth *auth, const char *host, uint16_t port)
 {
-	const char *own = "", *tls = "";
+	const char *tls = auth->tls == NULL ? ""
+	                                    : markup_cli_tls(set->tls.ca_file, set->tls.cert_file,
+	                                          set->tls.key_file, set->tls.server_name);
 
-	if (auth->tls != NULL && set->tls.cert_file[0] != '\0')
-		own = text_of(" --cert %s --key %s", text_shell(set->tls.cert_file),
-		    text_shell(set->tls.key_file));
-	if (auth->tls != NULL)
-		tls = text_of(" --tls --cacert %s%s", text_shell(set->tls.ca_file), own);
 	return text_of("%s‹redis›-cli -h %s -p %u%s%s%s", markup_cli_env(set, auth),
 	    text_shell(host), port, tls,
 	    auth->user[0] != '\0' ? text_of(" --user %s", text_shell(auth->user)) : "",

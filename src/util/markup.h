@@ -56,6 +56,10 @@ struct set_auth;
 #define MARKUP_NO_AUTH "env -u REDISCLI_AUTH "
 const char *markup_cli_env(const struct settings *, const struct set_auth *);
 
+/* Returns the client's options for TLS, after a space. NULL or "" leaves an option out. */
+const char *markup_cli_tls(
+    const char *ca_file, const char *cert_file, const char *key_file, const char *name);
+
 /* Returns the start of a command for that server, with the options for TLS and the login. */
 const char *markup_cli(
     const struct settings *, const struct set_auth *, const char *host, uint16_t port);
