@@ -51,6 +51,30 @@ advise_waking(struct cause *c, const char *host, bool is_prevented)
 	    host, price(c), replace);
 }
 
+/*
+ * Returns true if the master answers its own svipd over TLS, while the Sentinels reach neither it
+ * nor any replica.
+ */
+static bool
+may_sentinels_fail_at_tls(const struct cause *c, int node)
+{
+	return set_redis_auth(c->set, c->conf)->tls != NULL && c->slot->readiness.no_replica &&
+	       node_report_of(c->core, c->slot, c->index, node, c->report->now).redis ==
+	           NODE_REDIS_MASTER;
+}
+
+/* Redis' tls-expected-peer-name takes no address. */
+static void
+advise_on_sentinels_tls(struct cause *c)
+{
+	const char *name = c->set->tls.server_name;
+	bool has_name = name[0] != '\0' && !svip_addr_parse(name, &(struct svip_addr){ 0 });
+
+	cause_next(c,
+	    "the master answers svipd, but the Sentinels reach no Redis, so check their TLS settings and the firewall; see the logs of Sentinel and Redis. sentinel.conf needs `tls-replication yes`, a certificate, and the servers' CA. From Redis 8.12 on, Sentinel also verifies each server's address in its certificate, unless sentinel.conf has `tls-expected-peer-name %s`. Stop each Sentinel in turn for the edit",
+	    has_name ? markup_escape(name) : "NAME");
+}
+
 /* Returns a sentence on what to do if the master cannot come back at once, or "". */
 static const char *
 fallback(const struct cause *c, bool is_prevented)
@@ -169,7 +193,9 @@ advice_lost_master(struct cause *c, bool is_prevented)
 	 * Redis, but loses its last second if the host fails. A new svipd there suggests that it
 	 * has.
 	 */
-	if (fate == FATE_HANGS)
+	if (fate == FATE_HANGS && may_sentinels_fail_at_tls(c, node))
+		advise_on_sentinels_tls(c);
+	else if (fate == FATE_HANGS)
 		advise_waking(c, host, is_prevented);
 	else if (c->urgent || (is_prevented && known->best.copy == COPY_UNKNOWN) ||
 	         restart_is_quicker)

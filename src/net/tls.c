@@ -241,6 +241,12 @@ on_verify(int fine, X509_STORE_CTX *x)
 		BIO_printf(to, "its certificate's issuer is not in ca-file: ");
 		X509_NAME_print_ex(to, X509_get_issuer_name(cert), 0, XN_FLAG_ONELINE);
 		break;
+	case X509_V_ERR_CERT_SIGNATURE_FAILURE: /* OpenSSL finds an issuer by its name */
+		fault = TLS_FAULT_UNKNOWN_ISSUER;
+		BIO_printf(
+		    to, "%s was signed by another CA than the known one of the same name: ", whose);
+		X509_NAME_print_ex(to, X509_get_issuer_name(cert), 0, XN_FLAG_ONELINE);
+		break;
 	default:
 		fault = TLS_FAULT_INVALID;
 		BIO_printf(to, "%s: %s", whose, X509_verify_cert_error_string(error));
@@ -403,6 +409,9 @@ classify_error(SSL *s, int reason)
 		return TLS_FAULT_OWN_EXPIRED;
 	if (reason >= SSL_R_SSLV3_ALERT_BAD_CERTIFICATE && reason <= SSL_R_TLSV1_ALERT_UNKNOWN_CA)
 		return TLS_FAULT_OWN_REJECTED;
+	/* OpenSSL sends this alert if its CA has only the name of the one that signed. */
+	if (reason == SSL_R_TLSV1_ALERT_DECRYPT_ERROR && SSL_get_certificate(s) != NULL)
+		return TLS_FAULT_OWN_REJECTED;
 	return TLS_FAULT_OTHER;
 }
 
@@ -419,7 +428,8 @@ outcome(SSL *s, int rc, int wait)
 		return -EAGAIN;
 	if (what == SSL_ERROR_ZERO_RETURN || what == SSL_ERROR_SYSCALL)
 		return what == SSL_ERROR_SYSCALL ? -error : 0;
-	if (reason == SSL_R_CERTIFICATE_VERIFY_FAILED) /* on_verify() has described the error */
+	/* on_verify() has described this error. A wrong signature leaves other errors before it. */
+	if (SSL_get_verify_result(s) != X509_V_OK)
 		return -EPROTO;
 	fault = classify_error(s, reason);
 	if (fault == TLS_FAULT_UNSUPPORTED)

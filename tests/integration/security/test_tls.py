@@ -54,12 +54,17 @@ def test_who_does_not_fit_is_told_why_and_takes_nothing(secured):
     c = secured
     foreign = Authority(c.dir, "other")
     foreign.sign("foreign")
+    (c.dir / "namesake").mkdir()
+    namesake = Authority(c.dir / "namesake", "ca")
+    namesake.sign("twin", folder=c.dir)
     plain, certificate = c.config(), {"cert_file": c.dir / "foreign.crt", "key_file": c.dir / "foreign.key"}
     for text, want in [
             (plain, "does it require TLS?"),
             (plain + block(c, cert_file=None, key_file=None), "it requires a client certificate"),
             (plain + block(c, **certificate), "it refuses this node's certificate: unknown CA"),
             (plain + block(c, ca_file=foreign.crt), "certificate's issuer is not in ca-file: CN = ca"),
+            (plain + block(c, ca_file=namesake.crt), "signed by another CA than the known one of the same name: CN = ca"),
+            (plain + block(c, cert_file=c.dir / "twin.crt", key_file=c.dir / "twin.key"), "it refuses this node's certificate"),
             (plain + block(c, server_name="other.example.com"),
              "its certificate isn't for other.example.com, but for IP Address:10.77.0.1")]:
         c.write_config("h1", text)
@@ -95,6 +100,20 @@ def test_a_master_whose_certificate_svipd_refuses_is_followed_by_the_sentinels_w
     c.sentinel_failover()
     new = c.wait_settled(but=["h1"])
     assert "certificate's issuer is not in ca-file" in c.instance(new)["redis_error"]
+
+
+@pytest.mark.ci
+def test_the_advice_names_tls_if_the_sentinels_reach_no_redis(secured):
+    c = secured
+    start(c)
+    for name in c.sentinels:
+        c.end(name, "sentinel")
+        conf = c.hosts[name].dir / "sentinel.d/sentinel.conf"
+        conf.write_text(conf.read_text().replace("tls-replication yes", ""))
+        c.start_sentinel(name)
+    for name in "h1", "h2":
+        eventually(lambda: any("`tls-replication yes`" in (p["next"] or "") for p in c.status(name)["problems"]),
+                   lambda: c.svipctl(name, "status").stdout, patience=90, every=0.5)
 
 
 @pytest.mark.quick
