@@ -14,6 +14,16 @@ groups:
           summary: "No node holds the addresses of {{ $labels.vip }}"
           description: "Clients cannot reach this Redis. Run on any node: svipctl status {{ $labels.vip }}"
           runbook_url: "RUNBOOK.md#svipdnoholder"
+      - alert: SvipdWritesRefused
+        # One alert for each master. The rules below leave out its symptoms.
+        expr: min by (job, vip) (svipd_vip_writable) == 0 unless on (job, vip) ALERTS{alertname="SvipdNoHolder"}
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "The master {{ $labels.vip }} refuses writes"
+          description: "Clients can only read. For the cause and the next step, run on any node: svipctl status {{ $labels.vip }}"
+          runbook_url: "RUNBOOK.md#the-master-refuses-writes"
       - alert: SvipdAllDown
         # SvipdNoHolder cannot fire without any series. The second line covers targets that service discovery has dropped,
         # and the third a cluster that shares its job with another.
@@ -51,6 +61,7 @@ groups:
         # The problems from svipctl health, with their severity.
         # The causes that are excluded here have their own alerts.
         expr: svipd_problems{severity!="note",cause!~"maintenance|observe|host-down|certificate-expiry"} > 0
+          unless (svipd_problems{cause=~"writes-(oom|misconf|min-replicas)|failover-command|clients"} and on (job) svipd_vip_writable == 0)
         for: 2m
         annotations:
           summary: "{{ $labels.instance }} reports a problem: {{ $labels.cause }}"
@@ -84,7 +95,7 @@ groups:
           description: "No majority of the Sentinels confirms the master. Clients are served until any node fails. Run on that node: svipctl sentinels"
           runbook_url: "RUNBOOK.md#svipdheldbyconsent"
       - alert: SvipdFailoverNotReady
-        expr: min by (job, vip) (svipd_vip_failover_ready) == 0 unless on (job) svipd_peer_host_down == 1
+        expr: min by (job, vip) (svipd_vip_failover_ready) == 0 unless on (job) svipd_peer_host_down == 1 unless on (job, vip) svipd_vip_writable == 0
         for: 10m
         labels:
           severity: warning
@@ -146,12 +157,13 @@ groups:
           description: "On {{ $labels.instance }}: svipctl status {{ $labels.vip }} shows its MAC address."
           runbook_url: "RUNBOOK.md#svipdconflict"
       - alert: SvipdMovesOften
-        # Each failover gives the holder a new epoch. A restart of svipd does not.
-        expr: changes(max by (job, vip) (svipd_vip_epoch and svipd_vip_held == 1)[30m:15s]) > 3
+        # Each failover gives the holder a new epoch. A restart of svipd does not. Handovers and reboots do not count.
+        expr: count_over_time((max by (job, vip) (svipd_vip_epoch and svipd_vip_held == 1 unless svipd_vip_last_move_planned == 1)
+          != last_over_time(max by (job, vip) (svipd_vip_epoch and svipd_vip_held == 1)[30m:15s] offset 15s))[30m:15s]) > 3
         labels:
           severity: warning
         annotations:
-          summary: "The addresses of {{ $labels.vip }} have moved {{ $value | humanize }} times in 30 minutes"
+          summary: "The addresses of {{ $labels.vip }} have moved {{ $value | humanize }} times in 30 minutes, apart from handovers"
           description: "Read the column WHY of: svipctl --cluster history {{ $labels.vip }}. To stop svipd's failovers while you investigate, run: svipctl auto-failover pause. Afterwards run: svipctl auto-failover resume"
           runbook_url: "RUNBOOK.md#start-here"
       - alert: SvipdWritesLost

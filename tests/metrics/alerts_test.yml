@@ -52,6 +52,37 @@ tests:
               summary: "No node holds the addresses of a"
               description: "Clients cannot reach this Redis. Run on any node: svipctl status a"
               runbook_url: "RUNBOOK.md#svipdnoholder"
+  - name: a master that refuses writes is one alert, as soon as a missing VIP
+    interval: 15s
+    input_series:
+      - { series: 'svipd_vip_held{job="svipd",instance="h1",vip="a"}', values: '1x84' }
+      - { series: 'svipd_vip_writable{job="svipd",instance="h1",vip="a"}', values: '1x4 0x80' }
+      - { series: 'svipd_vip_writable{job="svipd",instance="h2",vip="a"}', values: '1x4 0x80' }
+      - { series: 'svipd_vip_failover_ready{job="svipd",instance="h1",vip="a"}', values: '1x4 0x80' }
+      - { series: 'svipd_problems{job="svipd",instance="h1",cause="writes-oom",severity="critical"}', values: '_x5 1x80' }
+      - { series: 'svipd_problems{job="svipd",instance="h2",cause="clients",severity="critical"}', values: '_x5 1x80' }
+      # b has no holder either, and in another cluster only the clients' probes fail.
+      - { series: 'svipd_vip_held{job="svipd",instance="h1",vip="b"}', values: '1x4 0x80' }
+      - { series: 'svipd_vip_writable{job="svipd",instance="h1",vip="b"}', values: '1x4 0x80' }
+      - { series: 'svipd_problems{job="svipd-2",instance="h4",cause="clients",severity="critical"}', values: '_x5 1x80' }
+    alert_rule_test:
+      - alertname: SvipdWritesRefused
+        eval_time: 1m30s
+      - alertname: SvipdWritesRefused
+        eval_time: 1m45s
+        exp_alerts:
+          - exp_labels: { severity: critical, job: svipd, vip: a }
+            exp_annotations:
+              summary: "The master a refuses writes"
+              description: "Clients can only read. For the cause and the next step, run on any node: svipctl status a"
+              runbook_url: "RUNBOOK.md#the-master-refuses-writes"
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="SvipdWritesRefused",job="svipd"}', value: 1 }
+          - { labels: '{alertname="SvipdNoHolder",job="svipd"}', value: 1 }
+          - { labels: '{alertname="SvipdCause",job="svipd-2"}', value: 1 }
   - name: all hosts are off, and later they are no targets any more
     interval: 15s
     input_series:
@@ -219,7 +250,7 @@ tests:
               summary: "The next failover of a may not work"
               description: "For the obstacle and the next step, run on any node: svipctl status a"
               runbook_url: "RUNBOOK.md#svipdfailovernotready"
-  - name: four moves raise an alert; three do not, and neither do restarts of svipd
+  - name: four moves raise an alert; three do not, and neither do handovers or restarts of svipd
     interval: 1m
     input_series:
       # a moves four times, between h1 and h2.
@@ -232,6 +263,14 @@ tests:
       - { series: 'svipd_vip_held{job="svipd",instance="h2",vip="b"}', values: '0x3 1x3 0x3 1x44' }
       - { series: 'svipd_vip_epoch{job="svipd",instance="h1",vip="b"}', values: '5x4 6x3 9x3 10x43' }
       - { series: 'svipd_vip_epoch{job="svipd",instance="h2",vip="b"}', values: '5x3 6x3 9x3 10x44' }
+      - { series: 'svipd_vip_last_move_planned{job="svipd",instance="h1",vip="a"}', values: '0x56' }
+      # d moves five times, but two of those are handovers.
+      - { series: 'svipd_vip_held{job="svipd",instance="h1",vip="d"}', values: '1x2 0x2 1x2 0x2 1x2 0x41' }
+      - { series: 'svipd_vip_held{job="svipd",instance="h2",vip="d"}', values: '0x2 1x2 0x2 1x2 0x2 1x41' }
+      - { series: 'svipd_vip_epoch{job="svipd",instance="h1",vip="d"}', values: '0x2 1x2 2x2 3x2 4x2 5x41' }
+      - { series: 'svipd_vip_epoch{job="svipd",instance="h2",vip="d"}', values: '0x2 1x2 2x2 3x2 4x2 5x41' }
+      - { series: 'svipd_vip_last_move_planned{job="svipd",instance="h1",vip="d"}', values: '0x2 1x2 0x2 0x2 1x2 0x41' }
+      - { series: 'svipd_vip_last_move_planned{job="svipd",instance="h2",vip="d"}', values: '0x2 1x2 0x2 0x2 1x2 0x41' }
       # c stays on h3, where svipd restarts six times. A process that has just started knows no epoch.
       - { series: 'svipd_vip_held{job="svipd",instance="h3",vip="c"}', values: '1 0 1 0 1 0 1 0 1 0 1 0 1x44' }
       - { series: 'svipd_vip_epoch{job="svipd",instance="h3",vip="c"}', values: '7 0 7 0 7 0 7 0 7 0 7 0 7x44' }

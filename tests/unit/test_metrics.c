@@ -248,6 +248,21 @@ odd_answers_are_left_out(void **state)
 	free(text);
 }
 
+static void
+only_a_handover_is_a_planned_move(void **state)
+{
+	static const char *const lines[] = { "svipd_vip_last_move_planned{vip=\"a\"} 1\n",
+		"svipd_vip_last_move_planned{vip=\"b\"} 0\n", NULL };
+	static const char *const none[] = { "svipd_vip_last_move_planned{vip=\"c\"}", NULL };
+	char *text =
+	    of_text("{\"instances\":[{\"name\":\"a\",\"last_move\":{\"handover\":\"stop\"}},"
+	            "{\"name\":\"b\",\"last_move\":{}},{\"name\":\"c\"}]}");
+
+	has(text, true, lines);
+	has(text, false, none);
+	free(text);
+}
+
 int
 main(void)
 {
@@ -259,6 +274,7 @@ main(void)
 		cmocka_unit_test_setup(each_metric_is_told_once, fresh_cluster),
 		cmocka_unit_test_setup(every_metric_is_in_the_manual, fresh_cluster),
 		cmocka_unit_test(odd_answers_are_left_out),
+		cmocka_unit_test(only_a_handover_is_a_planned_move),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
