@@ -92,14 +92,9 @@ info_number(struct span value)
 static bool
 is_before_6_2(struct span version)
 {
-	struct span part;
-	uint64_t number[2];
+	int number;
 
-	for (int i = 0; i < 2; i++) {
-		if (!reply_next(&version, '.', &part) || !reply_number(part, INT32_MAX, &number[i]))
-			return false;
-	}
-	return number[0] < 6 || (number[0] == 6 && number[1] < 2);
+	return reply_version(version, &number) && number < REPLY_VERSION(6, 2, 0);
 }
 
 void

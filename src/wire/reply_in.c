@@ -138,6 +138,21 @@ reply_negative_age(const struct redisReply *r, const char *name)
 }
 
 bool
+reply_version(struct span text, int *out)
+{
+	struct span part;
+	uint64_t number[3] = { 0 };
+
+	for (int i = 0; i < 3; i++) {
+		if ((!reply_next(&text, '.', &part) || !reply_number(part, 999, &number[i])) &&
+		    i < 2)
+			return false;
+	}
+	*out = (int)REPLY_VERSION(number[0], number[1], number[2]);
+	return true;
+}
+
+bool
 reply_next(struct span *rest, char end, struct span *piece)
 {
 	const char *at;

@@ -40,6 +40,10 @@ enum reply_fault reply_array_fault(const struct redisReply *, size_t at_least);
 /* Parses plain decimal digits up to max. Returns false for anything else. */
 bool reply_number(struct span, uint64_t max, uint64_t *out);
 
+#define REPLY_VERSION(major, minor, patch) ((major)*1000000 + (minor)*1000 + (patch))
+/* Parses a version such as "9.2.1" into a REPLY_VERSION(). A missing patch level counts as 0. */
+bool reply_version(struct span, int *out);
+
 /*
  * Parses a host and a port that the reply gives as separate fields. Refuses a name with a port or
  * brackets, such as "1.2.3.4:5" or "[::1]".

@@ -105,6 +105,63 @@ a_sentinel_tells_of_tilt_and_counts_replicas(void **state)
 	assert_int_equal(replication_reply_sentinel(NULL, "m", &s), REPLY_NO_CONNECTION);
 }
 
+static void
+only_valkeys_releases_since_the_fix_need_direct_hellos(void **state)
+{
+	static const char *const versions[2][9] = {
+		{ "7.2.16", "8.0.13", "8.1.12", "9.0.8", "9.1.4", "9.2.1", "9.2", "9", "x.1.9" },
+		{ "7.2.17", "8.0.14", "8.1.13", "9.0.9", "9.1.5", "9.1.10", "9.2.2", "9.3.0",
+		    "255.255.255" },
+	};
+	struct replication_sentinel s;
+
+	for (int i = 0; i < 2 * 9; i++) {
+		char info[128], bytes[160];
+		int len = snprintf(info, sizeof(info),
+		    "valkey_version:%s\r\nacl_access_denied_channel:31\r\nsentinel_tilt:0\r\n",
+		    versions[i / 9][i % 9]);
+		struct redisReply *reply = parse(
+		    bytes, (size_t)snprintf(bytes, sizeof(bytes), "$%d\r\n%s\r\n", len, info));
+
+		assert_int_equal(replication_reply_sentinel(reply, "m", &s), REPLY_FINE);
+		assert_int_equal(s.needs_direct_hellos, i / 9);
+		assert_int_equal(s.denied_channels, 31);
+		resp_free(reply);
+	}
+}
+
+static void
+what_expires_on_valkey_9_2_is_no_change(void **state)
+{
+	static const struct {
+		const char *version;
+		int saved_at, changes, keys, fields, left;
+	} cases[] = {
+		{ "valkey_version:9.2.0", 100, 7, 7, 0, 0 },
+		{ "valkey_version:9.2.2", 100, 8, 7, 3, 0 }, /* a whole hash has expired */
+		{ "valkey_version:9.2.2", 100, 10, 7, 3, 0 },
+		{ "valkey_version:9.2.2", 100, 11, 7, 3, 11 },
+		{ "valkey_version:9.2.2", 100, 6, 7, 0, 6 }, /* a client has come across keys */
+		{ "valkey_version:9.2.2", 115, 7, 7, 0, 7 }, /* only one counter has been reset */
+		{ "valkey_version:9.1.5", 100, 7, 7, 0, 7 },
+		{ "redis_version:9.2.0", 100, 7, 7, 0, 7 },
+	};
+	struct replication_info info;
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		char text[512];
+
+		snprintf(text, sizeof(text),
+		    "%s\nrun_id:1\nserver_time_usec:120000000\nuptime_in_seconds:20\n"
+		    "rdb_last_save_time:%d\nrdb_changes_since_last_save:%d\nexpired_keys:%d\n"
+		    "expired_fields:%d\nrole:master\nmaster_repl_offset:7\n",
+		    cases[i].version, cases[i].saved_at, cases[i].changes, cases[i].keys,
+		    cases[i].fields);
+		assert_int_equal(info_of(text, &info), REPLY_FINE);
+		assert_int_equal(info.changes, cases[i].left);
+	}
+}
+
 static bool
 any_master(const struct replication_master *m)
 {
@@ -779,6 +836,8 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(info_is_read),
 		cmocka_unit_test(a_sentinel_tells_of_tilt_and_counts_replicas),
+		cmocka_unit_test(only_valkeys_releases_since_the_fix_need_direct_hellos),
+		cmocka_unit_test(what_expires_on_valkey_9_2_is_no_change),
 		cmocka_unit_test(a_masters_name_may_contain_a_comma),
 		cmocka_unit_test(who_is_not_announced_counts_if_it_could_be_promoted),
 		cmocka_unit_test(a_promoted_replica_reports_its_history_and_its_good_replicas),
