@@ -12,7 +12,7 @@
 #include "readiness_report.h"
 #include "status/node_report.h"
 
-enum { CONFLICT_RECENT_MS = 600000, RECONNECT_MS = 1000, BREAKS_MANY = 10, STALLS_MANY = 3 };
+enum { CONFLICT_RECENT_MS = 600000, BREAKS_MANY = 10, STALLS_MANY = 3 };
 
 /* ---- Redis ---- */
 
@@ -122,11 +122,7 @@ cause_redis_says(struct cause *c)
 		return cause_say(c, "nothing listens at %s, where the local Redis of %s should be",
 		    redis, c->conf->name);
 	case ERROR_OTHER:
-		/*
-		 * Allow time to reconnect, because Sentinel closes all connections to a Redis whose
-		 * role it changes.
-		 */
-		if (c->report->now - c->slot->redis_error_since < RECONNECT_MS)
+		if (slot_may_be_reconnecting(c->slot, c->report->now))
 			return false;
 		cause_next(c,
 		    "see the Redis log. If it hangs, its state shows why: «ps -o pid,stat,pcpu,args -C ‹redis›-server». T is suspended (kill -CONT resumes it), D waits for a disk or for swap, and R runs a slow command");

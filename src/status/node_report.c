@@ -11,7 +11,7 @@
 enum { RECENT_MS = 10000 };
 
 static enum node_redis
-own_redis(const struct instance *in, const struct slot *slot)
+own_redis(const struct instance *in, const struct slot *slot, svip_ms now)
 {
 	if (slot->redis.refused)
 		return NODE_REDIS_STOPPED;
@@ -20,7 +20,10 @@ own_redis(const struct instance *in, const struct slot *slot)
 	if (slot->redis.role == ROLE_LOADING)
 		return NODE_REDIS_LOADING;
 	if (slot->errors->redis_error[0] != '\0')
-		return NODE_REDIS_SILENT;
+		return slot_may_be_reconnecting(slot, now) &&
+		               slot->errors->redis_error_code == CONN_ERROR_NONE
+		           ? NODE_REDIS_UNKNOWN
+		           : NODE_REDIS_SILENT;
 	return in->role_master  ? NODE_REDIS_MASTER
 	       : in->role_other ? NODE_REDIS_REPLICA
 	                        : NODE_REDIS_UNKNOWN;
@@ -48,7 +51,7 @@ node_report_of(
 	const struct clients_found *f = &slot->clients.peer[node];
 
 	if (node == core->conf.self)
-		return (struct node_report){ own_redis(in, slot), own_obstacle(in, slot) };
+		return (struct node_report){ own_redis(in, slot, now), own_obstacle(in, slot) };
 	if (f->at == 0 || now - f->at > RECENT_MS || core_peer_state(core, node, now) != PEER_ALIVE)
 		return (struct node_report){ NODE_REDIS_UNKNOWN, NODE_FREE };
 	return (struct node_report){ f->redis < NODE_REDIS_WORDS ? f->redis : NODE_REDIS_UNKNOWN,

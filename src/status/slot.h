@@ -282,6 +282,18 @@ struct slot {
 	struct log_limit named_limit, conflict_limit, lost_limit, fault_limit;
 };
 
+/*
+ * Returns true if the error of the local Redis is too young to mean anything. Sentinel closes all
+ * connections to a Redis whose role it changes.
+ */
+static inline bool
+slot_may_be_reconnecting(const struct slot *slot, svip_ms now)
+{
+	enum { SLOT_RECONNECT_MS = 1000 };
+
+	return now - slot->redis_error_since < SLOT_RECONNECT_MS;
+}
+
 /* Returns why the local Redis refuses to pause writes, or NULL. A hung or busy one does not. */
 static inline const char *
 slot_pause_refusal(const struct slot *slot)

@@ -152,3 +152,15 @@ SWEEP_BY(members_agrees_with_wait_ready_about_a_redis_that_is_back, 0, 2500, 500
 	SAYS(svipctl_wait_ready(C, 30000), "\"ready\":true");
 	shows(C, C, "- replica 0 s" UP "yes");
 }
+
+STORY(a_redis_that_has_only_closed_svipds_connection_is_not_down)
+{
+	start();
+	svipctl(A, "handover mymaster now");
+	for (int ms = 0; ms < 12000; ms += 10) {
+		run(10);
+		for (int h = A; h <= C; h++)
+			SAYS(svipctl(h, "members"), "!\"redis\":\"down\"");
+	}
+	CHECK(healthy() && master() != A);
+}
