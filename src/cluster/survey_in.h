@@ -64,6 +64,9 @@ struct surveyed_state {
 	struct query asked;
 	svip_ms denied; /* the ACL denies INFO: do not ask again before this time */
 	struct replication_sentinel info;
+	uint64_t denied_channels; /* as in `info`, but as of `counted` */
+	svip_ms counted;
+	bool refuses_hellos; /* as in struct survey_sentinel */
 	bool has_foreign;
 	struct replication_master foreign; /* as in struct survey_sentinel */
 };

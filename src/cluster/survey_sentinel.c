@@ -113,6 +113,25 @@ is_foreign(const struct replication_master *m)
 	return false;
 }
 
+/*
+ * A Sentinel repeats a refused hello message at each of its ten ticks a second. That tells it from
+ * an application that asks for a forbidden channel now and then.
+ */
+static void
+count_denied_channels(struct surveyed_state *s, svip_ms asked)
+{
+	enum { LEAST_MS = 900, DENIED_EVERY_MS = 250 };
+	svip_ms elapsed_ms = asked - s->counted;
+
+	if (s->counted != 0 && elapsed_ms < LEAST_MS)
+		return;
+	s->refuses_hellos = s->counted != 0 && s->info.needs_direct_hellos &&
+	                    s->info.denied_channels >=
+	                        s->denied_channels + (uint64_t)(elapsed_ms / DENIED_EVERY_MS);
+	s->denied_channels = s->info.denied_channels;
+	s->counted = asked;
+}
+
 static void
 on_state(int instance, int sentinel, int unused, const struct redisReply *reply, svip_ms asked)
 {
@@ -121,6 +140,7 @@ on_state(int instance, int sentinel, int unused, const struct redisReply *reply,
 		return;
 	}
 	(void)replication_reply_sentinel(reply, "", &state[sentinel].info);
+	count_denied_channels(&state[sentinel], asked);
 	state[sentinel].has_foreign = replication_reply_other_master(
 	    reply, context_get()->set->n_instances, is_foreign, &state[sentinel].foreign);
 	if (replication_reply_forbidden(reply))
@@ -166,8 +186,8 @@ survey_ask_sentinel(struct surveyor *v, int sentinel, svip_ms now)
 	if (now >= state[sentinel].denied &&
 	    survey_is_due(&state[sentinel].asked, max_ms(since, 1),
 	        since != 0 ? SENTINEL_EVERY_MS : STATE_EVERY_MS, now) &&
-	    sentinel_ask(d->sentinels, sentinel, v->instance, RCONN_WORDS("INFO", "sentinel"),
-	        on_state, 0) == 0)
+	    sentinel_ask(d->sentinels, sentinel, v->instance, RCONN_WORDS("INFO"), on_state, 0) ==
+	        0)
 		state[sentinel].asked.sent = now;
 	ask(v, sentinel, ASK_CKQUORUM, 1 << SURVEY_WAIT | 1 << SURVEY_FAILOVER, now);
 	ask(v, sentinel, ASK_MASTER, ALL, now);

@@ -25,11 +25,14 @@
 #include "new_addresses.h"
 #include "node_query.h"
 #include "os/clock.h"
+#include "os/crypto.h"
 #include "util/text.h"
 #include "wire/advice_json.h"
 #include "wire/arp_nd.h"
 
 enum { HANDOVER_MOST_S = 60 };
+/* With more than FEW instances, wait-ready uses one report for so long. */
+enum { FEW = 8, REPORT_VALID_MS = 1000 };
 
 /*
  * A command has either tell(), which answers from a report, or act(), which does all the work
@@ -70,6 +73,12 @@ reload(const struct ctl_request *r)
 	if (ipc_client_reload(&why))
 		return report_done("reloaded");
 	return report_errors("reload-refused", "nothing has been changed", why);
+}
+
+static char *
+note_used_address(const struct ctl_request *r)
+{
+	return pass_on((struct ipc_request){ .kind = REQUEST_ADDRESS_USED }, "failed", "noted");
 }
 
 static char *
@@ -230,15 +239,23 @@ handover_any(const struct ctl_request *r)
 	return node != -1 ? forward_begin(report, r, node) : handover(r);
 }
 
-/* Returns the reply to wait-ready. `pending` means that a measurement is not complete. */
+/* `pending` means that a measurement is not complete. */
+static json_t *
+verdict_json(const char *name, bool ready, bool pending, enum cause_code cause, const char *text,
+    const char *next)
+{
+	return advice_json_put(
+	    json_pack("{s:s, s:b, s:b, s:o, s:o}", "name", name, "ready", ready, "pending", pending,
+	        "cause", report_string(cause_code_word(cause)), "text", report_string(text)),
+	    "next", next[0] != '\0' ? next : NULL);
+}
+
+/* Returns the reply to wait-ready. */
 static char *
 verdict(const char *name, bool ready, bool pending, enum cause_code cause, const char *text,
     const char *next)
 {
-	return report_text(advice_json_put(
-	    json_pack("{s:s, s:b, s:b, s:o, s:o}", "name", name, "ready", ready, "pending", pending,
-	        "cause", report_string(cause_code_word(cause)), "text", report_string(text)),
-	    "next", next[0] != '\0' ? next : NULL));
+	return report_text(verdict_json(name, ready, pending, cause, text, next));
 }
 
 /* Some causes begin with their instance's name, which wait-ready prints itself. */
@@ -272,19 +289,46 @@ refuse_for_conflict(const char *name, const struct slot_conflict *conflict)
 	    WHY_END_CONFLICT);
 }
 
+/* Returns the report for wait-ready, or NULL. With many instances, one serves for a while. */
+static const struct report *
+fetch_recent_report(void)
+{
+	static const struct report *r;
+
+	if (ipc_client_settings()->n_instances <= FEW || r == NULL ||
+	    clock_ms() - r->now > REPORT_VALID_MS)
+		r = ipc_client_report(NULL);
+	return r;
+}
+
+/* Returns a verdict with the reason that `status` gives for the outage, or NULL if it has none. */
+static char *
+explain_outage(const char *name, const struct readiness *v)
+{
+	const struct report *r = fetch_recent_report();
+	int instance = r != NULL ? core_find(r->core, crypto_id64(name), 0) : -1;
+	const struct cause *c = instance != -1 ? problems_outage(r, instance) : NULL;
+	json_t *j;
+
+	if (c == NULL)
+		return NULL;
+	j = verdict_json(name, false, false, v->cause,
+	    text_of("%s: %s", v->text, skip_name(c->text, name)),
+	    c->next[0] != '\0' ? c->next : v->advice);
+	json_object_set_new(j, "problem", report_string(cause_code_word(c->code)));
+	return report_text(j);
+}
+
 /*
- * Returns a reply if `status` on any node would contradict "ready", and otherwise NULL. With more than FEW
- * instances it does not wait for their first measurements, and uses one report for many of them.
+ * Returns a reply if `status` on any node would contradict "ready", and otherwise NULL. With more
+ * than FEW instances it does not wait for their first measurements.
  */
 static char *
 contradiction(const char *name)
 {
-	enum { FEW = 8, REPORT_VALID_MS = 1000 };
-	static const struct report *r;
+	const struct report *r = fetch_recent_report();
 	bool many = ipc_client_settings()->n_instances > FEW;
 
-	if (!many || r == NULL || clock_ms() - r->now > REPORT_VALID_MS)
-		r = ipc_client_report(NULL);
 	for (int i = 0; r != NULL && i < r->core->end; i++) {
 		const struct cause *c;
 		const char *why;
@@ -327,6 +371,8 @@ ready(const struct ctl_request *r)
 	if (!ipc_client_try(&o, NULL, NULL).ok)
 		return no_main_process();
 	if (v->ready && (reply = contradiction(r->name)) != NULL)
+		return reply;
+	if (v->cause == CODE_NO_HOLDER && (reply = explain_outage(r->name, v)) != NULL)
 		return reply;
 	return verdict(r->name, v->ready, v->pending, v->cause, v->text, v->advice);
 }

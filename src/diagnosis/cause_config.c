@@ -30,6 +30,12 @@ cause_reload_failed(struct cause *c)
 {
 	if (!c->report->snapshot->reload_failed)
 		return false;
+	if (c->report->snapshot->reload_has_used_address)
+		return cause_next(c,
+		           "correct the file before svipd or this host restarts; then: «svipctl reload». Until then, that command names the address") &&
+		       cause_say(c,
+		           "the last reload of %s was refused, because another machine uses one of its new addresses, but svipd's next start would take that address",
+		           c->set->file);
 	cause_next(c,
 	    "«svipctl reload» shows the error. If the change needs a restart, restart svipd; otherwise correct the file, and reload again");
 	return cause_say(c,

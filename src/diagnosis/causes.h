@@ -67,6 +67,9 @@ const struct causes *problems_find(const struct report *);
 /* Returns the next step for an instance's state, or NULL. It is valid until the next call. */
 const char *problems_next(const struct report *, int instance);
 
+/* Returns the root cause of an instance's outage, or NULL. It is valid until the next call. */
+const struct cause *problems_outage(const struct report *, int instance);
+
 /*
  * Returns true if no node reports holding the VIP, but one that this node cannot hear may hold it.
  */

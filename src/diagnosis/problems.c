@@ -285,6 +285,20 @@ problems_find(const struct report *r)
 	return &p.list;
 }
 
+const struct cause *
+problems_outage(const struct report *r, int instance)
+{
+	static struct outage o;
+	const char *only_step;
+
+	if (!outage_find(r, instance, &o))
+		return NULL;
+	only_step = cause_surplus_next(r, instance);
+	if (only_step != NULL)
+		cause_next(&o.cause, "%s", only_step);
+	return &o.cause;
+}
+
 const char *
 problems_next(const struct report *r, int instance)
 {

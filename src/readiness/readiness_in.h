@@ -17,6 +17,8 @@ bool readiness_refuse(
     struct readiness *v, enum cause_code cause, const char *text, const char *next);
 bool readiness_check_announced(
     const struct survey *, const struct survey_sentinel *, struct readiness *);
+/* Checks that every Sentinel would learn of a failover that another one leads. */
+bool readiness_check_hellos(const struct survey *, struct readiness *);
 bool readiness_check_election(const struct survey *f, struct readiness *v);
 /* Checks that a majority of the Sentinels would outlive that host. THIS_HOST is for wait-ready. */
 bool readiness_check_majority(const struct survey *, enum readiness_host lost, struct readiness *);

@@ -17,11 +17,17 @@ refuse_own_node(const char *why, struct readiness *v)
 }
 
 static bool
+refuse_handover(struct readiness *v)
+{
+	return readiness_refuse(
+	    v, CODE_FAILOVER_RUNNING, "a handover is in progress", "wait for it");
+}
+
+static bool
 check_nodes(const struct survey *f, struct readiness *v)
 {
 	if (f->handover_runs)
-		return readiness_refuse(
-		    v, CODE_FAILOVER_RUNNING, "a handover is in progress", "wait for it");
+		return refuse_handover(v);
 	if (f->holder == NULL)
 		return readiness_refuse(
 		    v, CODE_NO_HOLDER, "no node reports holding the address", "«svipctl why»");
@@ -272,13 +278,15 @@ describe_ready(const struct survey *f, struct readiness *v)
 		    "before you stop this host: «svipctl handover --all» (handover-on-stop is off)");
 }
 
+/* A handover that only waits is named last, because it may be waiting for any other obstacle. */
 void
 readiness_judge(const struct survey *f, struct readiness *v)
 {
 	*v = (struct readiness){ 0 };
 	v->ready = check_nodes(f, v) && readiness_check_enabled(f, v) && check_sentinels(f, v) &&
-	           check_votes_arrive(f, v) && check_sentinels_for_takeover(f, v) &&
-	           (f->bystander || check_replicas(f, v));
+	           readiness_check_hellos(f, v) && check_votes_arrive(f, v) &&
+	           check_sentinels_for_takeover(f, v) && (f->bystander || check_replicas(f, v)) &&
+	           (!f->handover_waits || refuse_handover(v));
 	if (!v->ready)
 		return;
 	describe_ready(f, v);

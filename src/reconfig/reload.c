@@ -116,5 +116,12 @@ reload_file(bool responds, const char **why, bool *busy)
 	*busy = !responds;
 	loaded = responds && try_reload(why, busy);
 	context_get()->reload_failed = !loaded;
+	context_get()->reload_has_used_address &= !loaded;
 	return loaded;
+}
+
+void
+reload_note_used_address(void)
+{
+	context_get()->reload_failed = context_get()->reload_has_used_address = true;
 }

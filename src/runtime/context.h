@@ -43,7 +43,8 @@ struct context {
 	unsigned settings_made; /* changes whenever the active settings or instances do */
 	/* A changed file that waits until all nodes have it (reconfig/pending.h), or NULL. */
 	struct settings *file;
-	bool reload_failed; /* the last reload was refused */
+	bool reload_failed;           /* the last reload was refused */
+	bool reload_has_used_address; /* by svipctl, because another machine uses a new address */
 	struct daemon_options options;
 	struct core core;
 	struct slot slot[SVIP_INSTANCES_MAX]; /* indexed like core.inst */

@@ -141,6 +141,9 @@ ipc_requests_carry_out(const struct ipc_request *r, struct snapshot *snapshot)
 			                      .next = snapshot_instances(snapshot, r->first) };
 	case REQUEST_RELOAD:
 		return reload(snapshot);
+	case REQUEST_ADDRESS_USED:
+		reload_note_used_address();
+		return reply(true);
 	case REQUEST_FITS:
 		return fits(r, snapshot);
 	case REQUEST_KEYS:

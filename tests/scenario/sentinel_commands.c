@@ -314,7 +314,7 @@ about_master(struct fake_sentinel *s, const struct words *w, struct reply *out)
 static void
 info(const struct fake_sentinel *s, struct reply *out)
 {
-	char text[448];
+	char text[576];
 	bool two = s->second_name[0] != '\0';
 
 	snprintf(text, sizeof(text),
@@ -331,6 +331,10 @@ info(const struct fake_sentinel *s, struct reply *out)
 		snprintf(text + strlen(text), sizeof(text) - strlen(text),
 		    "master1:name=spare,status=ok,address=%s,slaves=0,sentinels=1\r\n",
 		    s->second_name);
+	if (s->valkey_version[0] != '\0')
+		snprintf(text + strlen(text), sizeof(text) - strlen(text),
+		    "valkey_version:%s\r\nacl_access_denied_channel:%lld\r\n", s->valkey_version,
+		    s->denies_every_ms != 0 ? (long long)world_ms() / s->denies_every_ms : 0);
 	reply_bulk(out, text);
 }
 

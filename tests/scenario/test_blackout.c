@@ -506,3 +506,17 @@ SWEEP_BY(a_blocked_replica_that_restarts_is_blocked_again_at_once, 1000, 4000, 1
 	start_redis(B, AOF, 0);
 	expect(100, BLOCK_OF_B);
 }
+
+STORY(wait_ready_names_the_block_and_claims_no_handover)
+{
+	start(.before = aof_everywhere);
+	go_down_in_turn(shut_down, shut_down, shut_down);
+	boot_standbys();
+	run(5000);
+	for (int i = 0; i < 300; i++) {
+		SAYS(svipctl_wait_ready(B, 200), "!handover is in progress");
+		SAYS(svipctl_wait_ready(C, 0), "!handover is in progress");
+	}
+	SAYS(svipctl_wait_ready(B, 0),
+	    "\"cause\":\"no-holder\"*max-data-loss (10 s) forbids a failover*handover mymaster --force");
+}

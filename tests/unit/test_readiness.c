@@ -102,6 +102,8 @@ nodes_must_be_fit(void **state)
 	EXPECT(f.own.port = 0, "ready", "replica-behind");
 	EXPECT((f.own.port = 0, f.bystander = self == 1), "ready", "ready");
 	EXPECT(f.handover_runs = true, "failover-running", "failover-running");
+	EXPECT(f.handover_waits = true, "failover-running", "failover-running");
+	EXPECT((f.handover_waits = true, f.holder = NULL), "no-holder", "no-holder");
 	EXPECT(f.node[1].unfit = "maintenance is on", "node-unfit", "node-unfit");
 	EXPECT(f.node[2].unfit = "it is in fault", "node-unfit", "ready");
 	EXPECT(

@@ -387,3 +387,13 @@ def test_sentinels_that_announce_the_name_and_port_of_redis_cannot_vote(make_clu
     start_announced(c)
     reported(c, "sentinel-votes", ":6379 as its address", "announce-port")
     refuses_to_be_ready(c)
+
+
+@pytest.mark.ci
+def test_no_nodes_status_is_still_checking_when_wait_ready_ends_after_a_handover(make_cluster):
+    c = make_cluster()
+    for name in c.nodes:
+        for command in ("wait-ready", "90"), ("handover",), ("wait-ready", "90"):
+            done = c.svipctl(name, *command, timeout=120)
+            assert done.returncode == 0, done
+        assert [(verdict["state"], verdict["text"]) for verdict in (failover(c, n) for n in c.nodes)] == [("ready", None)] * 3

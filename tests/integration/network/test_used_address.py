@@ -279,8 +279,13 @@ def test_a_reload_refuses_a_new_address_that_is_used(make_cluster):
     reply = json.loads(c.svipctl("h1", "-j", "reload", timeout=60).stdout)
     assert reply["error"] == "reload-refused" and OVERRIDE in reply["errors"][0]
     assert len(c.instance("h1")["addresses"]) == 1
+    warning = "next start would take that address"
+    for command in "status", "health":
+        assert warning in " ".join(c.svipctl("h1", command).stdout.split())
+    assert c.svipctl("h1", "health").returncode != 0
 
     assert c.svipctl("h1", "reload", OVERRIDE, timeout=60).returncode == 0
+    assert "reload-failed" not in c.svipctl("h1", "-j", "status").stdout
     eventually(lambda: len(c.instance("h1")["addresses"]) == 2, "the address is accepted")
     done = c.svipctl("h1", "reload", timeout=60)
     assert (done.returncode, done.stderr) == (0, ""), "an address that svipd has already is not checked"
