@@ -86,7 +86,7 @@ note_exposed_sentinel(const struct report *r, recommended_note *note, void *ctx)
 		    text_of(
 		        "Sentinel %s listens at all addresses without a password: whoever reaches it controls the cluster",
 		        text_host(&r->set->sentinel[k])),
-		    "set a password, or make sure that a firewall keeps strangers away from that port",
+		    "follow \"Sentinel's first password\" in OPERATE.md, or make sure that a firewall keeps strangers away from that port",
 		    NULL);
 	}
 }

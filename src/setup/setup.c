@@ -56,8 +56,8 @@ refuse_existing_files(const struct given *g)
 	if (path == NULL)
 		return;
 	generate_complain(path,
-	    "already exists, and setup never replaces a file: to change a running cluster, use svipctl config apply FILE; to begin anew, paste these steps as root, and finish each on all nodes before the next");
-	setup_repair_print_stop_and_undo(&files, g);
+	    "already exists, and setup never replaces a file: for a further master, follow \"Add a master\" in OPERATE.md; for any other change, edit a copy of svipd.conf, and run svipctl config apply FILE");
+	setup_repair_print_undo_if_unused(&files, g);
 	exit(FAILED);
 }
 

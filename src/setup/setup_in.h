@@ -68,8 +68,8 @@ void setup_repair_print_tls_copy(const struct setup_files *, const char *path, c
 void setup_repair_print_password_copy(const struct setup_files *, const struct setup_file *);
 /* For the files that have just been written. The options must be as the user has given them. */
 void setup_repair_print_undo(const struct setup_files *, const struct given *);
-/* For older files, with which svipd may be running on any node. */
-void setup_repair_print_stop_and_undo(const struct setup_files *, const struct given *);
+/* For older files. Prints nothing if svipd has run with them. */
+void setup_repair_print_undo_if_unused(const struct setup_files *, const struct given *);
 
 /* ---- setup_owner.c ---- */
 

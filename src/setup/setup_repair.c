@@ -5,7 +5,9 @@
  */
 #include "setup_in.h"
 
+#include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "util/charset.h"
 #include "util/text.h"
@@ -103,20 +105,19 @@ setup_repair_print_undo(const struct setup_files *all, const struct given *g)
 	print_move(all, g);
 }
 
-/*
- * A plain stop would hand the master over, and the other nodes would replace a master whose svipd
- * has gone. Maintenance mode prevents both, even between nodes that do not hear each other. SIGINT
- * keeps svipd from waiting a minute for a node that could take over.
- */
+/* Any state file shows that svipd has run, so clients may depend on it. */
 void
-setup_repair_print_stop_and_undo(const struct setup_files *all, const struct given *g)
+setup_repair_print_undo_if_unused(const struct setup_files *all, const struct given *g)
 {
+	static const char *const endings[] = { "inforce", "history", "sentinels" };
+
+	for (size_t i = 0; i < sizeof(endings) / sizeof(endings[0]); i++) {
+		if (access(text_of("%s/svipd.conf.%s", all->directory, endings[i]), F_OK) == 0 ||
+		    errno != ENOENT)
+			return;
+	}
 	fprintf(stderr,
-	    "\n# 1. on every node where svipd runs: keep the master from moving to that node\n"
-	    "svipctl maintenance on\n"
-	    "\n# 2. on the same nodes: stop svipd without a handover; this takes the VIP down\n"
-	    "kill -INT $(cat /run/svipd/svipd.pid)%s\n"
-	    "\n# 3. on every node that has the files: move them away; then run setup again\n",
-	    strcmp(all->directory, SERVICE_DIRECTORY) == 0 ? "; service svipd stop" : "");
+	    "# only if svipd has not been started on any node, you can begin anew instead:\n"
+	    "# paste this on every node that has the files, and run setup again\n");
 	print_move(all, g);
 }

@@ -41,14 +41,19 @@ def blocks_of(heading):
 PREAMBLE = blocks_in(PAGES["RUNBOOK.md"])[0]
 
 
-def password_steps(heading, aclfile=False):
-    """The commands for a server in the first three steps of "Passwords" or "Sentinel's password": a list for each."""
-    page = PAGES["OPERATE.md"]
-    steps = re.split(r"\n\d\. ", page.split(f"# {heading}\n")[1])[1:4]
-    add, use, remove = (re.findall(r"`((?:ACL|CONFIG|SENTINEL) .*?)`", step) for step in steps)
-    save = re.findall(r"With an `aclfile`, end steps 1 and 3 with `(.*?)`", page) if aclfile else []
-    assert save or not aclfile
-    return add + save, use, remove + save
+def find_server_commands(text: str) -> list[str]:
+    return re.findall(r"`((?:ACL|CONFIG|SENTINEL) .*?)`", text)
+
+
+def password_steps(column: str, server: str, aclfile: bool = False) -> list[list[str]]:
+    """The commands of each step in a column of "Passwords", with those that save it on that kind of server."""
+    section = read_section("Passwords")
+    titles, *rows = (line.split(" | ") for line in section.splitlines() if line.startswith("| "))
+    index, = (n for n, title in enumerate(titles) if column in title)
+    on_redis, on_sentinel, in_aclfile = find_server_commands(re.search("Save each step.*", section)[0])
+    save = [{"Redis": on_redis, "Sentinel": on_sentinel}[server]] + [in_aclfile] * aclfile
+    return [find_server_commands(row[index]) + save for row in rows]
+
 
 
 def untyped(page, source, inline):

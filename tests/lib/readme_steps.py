@@ -84,10 +84,10 @@ def read_sudo_commands() -> list[str]:
 
 
 class Application:
-    """Writes at a master's own address, over one connection. Any error or timeout is a failure."""
+    """Writes at a master's own address, or at a VIP, over one connection. Any error or timeout is a failure."""
 
-    def __init__(self, c, name):
-        self.link = Resp(c.address(name), 6379, ns=c.hosts["client"].ns, timeout=10)
+    def __init__(self, c, name, vip=None):
+        self.link = Resp(vip or c.address(name), 6379, ns=c.hosts["client"].ns, timeout=10)
         self.link.call("AUTH", REDIS_PASSWORD)
         self.requests = 0
 

@@ -122,7 +122,7 @@ def test_the_steps_warn_of_the_masters_own_address_before_svipd_starts(make_clus
     assert re.search("point all applications at the VIP.*svipctl handover", handover, re.S)
 
 
-def test_beginning_anew_moves_the_state_files_but_no_file_that_is_still_needed(make_cluster):
+def test_beginning_anew_is_offered_until_svipd_has_run_and_moves_no_file_that_is_still_needed(make_cluster):
     c, setup = start_servers(make_cluster, hosts=1)
     set_user(c, 6379, "default", ">r3dis")
     set_user(c, SENTINEL_PORT, "default", ">s3ntinel")
@@ -131,11 +131,16 @@ def test_beginning_anew_moves_the_state_files_but_no_file_that_is_still_needed(m
     args = ("--redis-password-file", setup.dir / "redis.password",
             "--sentinel-password-file", c.write_key("s3ntinel", name="given"))
     assert setup.run(*args).returncode == 0
-    for name in "svipd.conf.inforce", "svipd.conf.history", "svipd.conf.priorities", "host.crt":
+    (setup.dir / "svipd.conf.history").touch()
+    refused = setup.run(*args)
+    line, = refused.stderr.splitlines()  # svipd has run, so there are no steps.
+    assert refused.returncode == 1 and '"Add a master" in OPERATE.md' in line
+    (setup.dir / "svipd.conf.history").unlink()
+    for name in "svipd.conf.replaced", "svipd.conf.priorities", "host.crt":
         (setup.dir / name).touch()
     refused = setup.run(*args)
     assert refused.returncode == 1
-    assert setup.run_script(refused.stderr.partition("# 3.")[2].partition("\n")[2]).returncode == 0
+    assert setup.run_script(refused.stderr.partition("\n")[2]).returncode == 0
     assert set(setup.read_files()) == {"redis.password", "svipd.conf.priorities", "host.crt"}
     assert setup.run(*args).returncode == 0
 

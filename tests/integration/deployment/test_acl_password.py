@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Types "The password of an ACL user" of doc/OPERATE.md, for svipd's user and for the servers'."""
+"""Types the column for an ACL user in "Passwords" of doc/OPERATE.md, for svipd's user and for the servers'."""
 
 import re
 
 import pytest
 from automatic import call
 from cluster import REPO, SENTINEL_PORT
-from procedures import AclFileHost, DefaultUserHost, begin, password_steps, read_section
+from procedures import AclFileHost, DefaultUserHost, begin, password_steps
 from resp import RespError
 from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, needs_systemd
 from upkeep import GUIDE, check_failover, restart_cluster
@@ -45,37 +45,37 @@ def create_users(c, hosts, aclfile):
 @pytest.mark.parametrize("product, aclfile", [("redis", False), ("valkey", True)],
                          ids=["redis-inline", "valkey-aclfile"])
 def test_the_passwords_of_acl_users_are_changed(make_cluster, product, aclfile):
-    add, save_redis, save_sentinel, save_file, remove = re.findall(
-        r"`((?:ACL|CONFIG|SENTINEL) .*?)`", read_section("The password of an ACL user"))
-    *for_replica, for_sentinel = password_steps("Passwords")[1]
-    for_other_sentinels, = password_steps("Sentinel's password")[1]
-    assert "change `sentinel-pass`" in read_section("The password of an ACL user")
-    if aclfile:
-        save_redis = save_sentinel = save_file
+    on_redis, on_sentinel = (password_steps("ACL user", server, aclfile) for server in ("Redis", "Sentinel"))
+    masterauth, for_sentinel, save = password_steps("Redis' password", "Redis")[1]
+    for_replica = masterauth, save
+    for_other_sentinels, _ = password_steps("Sentinel's password", "Sentinel")[1]
     kind = AclFileHost if aclfile else DefaultUserHost
     c, *hosts = begin(make_cluster, product, GUIDE, kind=kind)
     create_users(c, hosts, aclfile)
     writer = c.writer(rate=20)
 
-    def change_users(change):
+    def for_both_users(commands):
+        change, *save = (command.replace("OLD", OLD) for command in commands)
+        return change, change.replace("svipd", "servers"), *save
+
+    def change_users(step):
         for host in hosts:
-            for command in change, change.replace("svipd", "servers"), save_redis:
+            for command in for_both_users(on_redis[step]):
                 host.enters(command, NEW, REDIS_PASSWORD)
-            for command in change, change.replace("svipd", "servers"), save_sentinel:
+            for command in for_both_users(on_sentinel[step]):
                 host.enters_at_sentinel(command, NEW, SENTINEL_PASSWORD)
 
-    change_users(add)
+    change_users(0)
     for host in hosts:
         give_password_to_svipd(host, NEW)
         for command in for_replica:
             host.enters(command, NEW, REDIS_PASSWORD)
         for command in for_sentinel, for_other_sentinels:
             host.enters_at_sentinel(command, NEW, SENTINEL_PASSWORD)
-    change_users(remove.replace("OLD", OLD))
+    change_users(2)
     for host in hosts:  # These Sentinels have a timeout of 10 s.
-        host.follows("Passwords", 1, says="OK", own={"sleep 35": "sleep 15"})
+        host.follows("Passwords", 1, says="OK 3 usable", own={"sleep 35": "sleep 15"})
         host.type("$R-cli CONFIG GET masterauth", f"^masterauth {NEW} ")
-    hosts[0].follows("Sentinel's password", says="OK 3 usable", own={"sleep 35": "sleep 15"})
     assert c.epoch() == 0
 
     restart_cluster(c, hosts)

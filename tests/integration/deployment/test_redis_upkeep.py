@@ -26,7 +26,7 @@ with_and_without_aclfile = pytest.mark.parametrize("kind", [DefaultUserHost, Acl
 @pytest.mark.ci
 def test_every_block_and_every_command_with_a_name_of_redis_is_typed_here():
     source = "".join(Path(__file__).with_name(f"test_{topic}.py").read_text()
-                     for topic in ("redis_upkeep", "runbook", "host_changes"))
+                     for topic in ("redis_upkeep", "runbook", "host_changes", "additions"))
     for helper in "procedures", "upkeep":
         source += (REPO / f"tests/lib/{helper}.py").read_text()
     assert untyped("OPERATE.md", source, r"[^`\n]+ \$R-[^`\n]+|sentinel_cli [^`\n]+") == []
@@ -416,7 +416,7 @@ def test_settings_and_the_cluster_key_are_changed(make_cluster, product):
 @with_and_without_aclfile
 def test_the_password_of_redis_is_changed_and_each_step_survives_a_restart(make_cluster, product, kind):
     c, *hosts = begin(make_cluster, product, kind=kind)
-    add, use, remove = password_steps("Passwords", aclfile=kind is AclFileHost)
+    add, use, remove = password_steps("Redis' password", "Redis", aclfile=kind is AclFileHost)
     old, new = REDIS_PASSWORD, "k7$Qx&/w#9z!p"
     for password, says, status in ("it's", "^exit", 1), (new, "^usable", 0):
         typed = {"read -rsp": f"read <<<{shlex.quote(password)} -rsp"}
@@ -443,7 +443,7 @@ def test_the_password_of_redis_is_changed_and_each_step_survives_a_restart(make_
 @on_hosts
 def test_the_last_step_finds_sentinels_that_have_missed_the_new_password_of_redis(make_cluster, product):
     c, *hosts = begin(make_cluster, product, SAFE, kind=DefaultUserHost)
-    add, use, remove = password_steps("Passwords")
+    add, use, remove = password_steps("Redis' password", "Redis")
     for_sentinel, = (command for command in use if command.startswith("SENTINEL"))
     new = "another"
     for commands in add, [command for command in use if command != for_sentinel], remove:
@@ -470,7 +470,7 @@ def test_the_last_step_finds_sentinels_that_have_missed_the_new_password_of_redi
 @with_and_without_aclfile
 def test_sentinels_password_is_changed_and_the_last_step_finds_a_host_that_was_missed(make_cluster, product, kind):
     c, *hosts = begin(make_cluster, product, kind=kind)
-    add, use, remove = password_steps("Sentinel's password", aclfile=kind is AclFileHost)
+    add, use, remove = password_steps("Sentinel's password", "Sentinel", aclfile=kind is AclFileHost)
 
     def enter(some, password, commands, says="OK"):
         for host in some:
@@ -485,10 +485,10 @@ def test_sentinels_password_is_changed_and_the_last_step_finds_a_host_that_was_m
         enter(hosts, new, remove)
         c.sentinel_password = new
         if missed:
-            missed.follows("Sentinel's password", sentinel_password=new, status="[12]")
+            missed.follows("Passwords", 1, sentinel_password=new, status="[12]")
             enter(hosts, new, add + use + remove)
         for host in reversed(hosts):
-            host.follows("Sentinel's password", sentinel_password=new, says="OK 3 usable Sentinels")
+            host.follows("Passwords", 1, sentinel_password=new, says="OK 3 usable Sentinels")
         enter(hosts, old, ["PING"], says="WRONGPASS")
     assert (served(c), c.epoch()) == ("h1", 0)
     whole_again(c, hosts, ["old"])

@@ -388,9 +388,9 @@ def test_sentinels_that_cannot_read_their_files_get_plain_passwords(make_cluster
     hosts[0].type("svipctl wait-ready 300")
 
     for host in hosts:
-        for command in password_steps("Passwords")[0]:
+        for command in password_steps("Redis' password", "Redis")[0]:
             host.enters(command, plain, REDIS_PASSWORD)
-        for command in password_steps("Sentinel's password")[0]:
+        for command in password_steps("Sentinel's password", "Sentinel")[0]:
             host.enters_at_sentinel(command, plain, SENTINEL_PASSWORD)
     for host in hosts:
         for command in "sentinel_cli -e SENTINEL SET mymaster auth-pass NEW", "sentinel_cli -e SENTINEL CONFIG SET sentinel-pass NEW":

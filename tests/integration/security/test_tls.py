@@ -7,7 +7,7 @@ import time
 
 import netns
 import pytest
-from certificates import SERVER, Authority, block, secure
+from certificates import SERVER, Authority, block, openssl, secure
 from cluster import SENTINEL_PORT, program
 from netns import eventually
 
@@ -63,7 +63,6 @@ def test_who_does_not_fit_is_told_why_and_takes_nothing(secured):
             (plain + block(c, cert_file=None, key_file=None), "it requires a client certificate"),
             (plain + block(c, **certificate), "it refuses this node's certificate: unknown CA"),
             (plain + block(c, ca_file=foreign.crt), "certificate's issuer is not in ca-file: CN = ca"),
-            (plain + block(c, ca_file=namesake.crt), "signed by another CA than the known one of the same name: CN = ca"),
             (plain + block(c, cert_file=c.dir / "twin.crt", key_file=c.dir / "twin.key"), "it refuses this node's certificate"),
             (plain + block(c, server_name="other.example.com"),
              "its certificate isn't for other.example.com, but for IP Address:10.77.0.1")]:
@@ -100,6 +99,23 @@ def test_a_master_whose_certificate_svipd_refuses_is_followed_by_the_sentinels_w
     c.sentinel_failover()
     new = c.wait_settled(but=["h1"])
     assert "certificate's issuer is not in ca-file" in c.instance(new)["redis_error"]
+
+
+@pytest.mark.quick
+def test_a_certificate_from_another_ca_of_the_same_name_is_blamed(secured):
+    """Without key identifiers, only the signature tells the two CAs apart."""
+    c = secured
+    folder = c.hosts["h1"].dir
+    (folder / "namesake").mkdir()
+    namesake = Authority(folder / "namesake", "ca")
+    (folder / "extensions").write_text("authorityKeyIdentifier=none\n")
+    openssl("x509", "-req", "-in", folder / "host.csr", "-CA", namesake.crt, "-CAkey", namesake.key, "-CAcreateserial",
+            "-copy_extensions", "copyall", "-extfile", folder / "extensions", "-out", folder / "host.crt")
+    c.end("h1", "sentinel")
+    c.start_sentinel("h1")
+    c.start_svipd("h2")
+    want = "its certificate was signed by another CA than the known one of the same name: CN = ca"
+    eventually(lambda: sentinels(c, "h2")[0]["error"] == want, lambda: sentinels(c, "h2")[0])
 
 
 @pytest.mark.ci
