@@ -414,7 +414,7 @@ client_probe_say(struct heartbeat *hb)
 
 		if (!d->core.inst[s].used)
 			continue;
-		own = node_report_of(&d->core, &d->slot[s], s, d->core.conf.self, 0);
+		own = node_report_of(&d->core, &d->slot[s], s, d->core.conf.self, clock_ms());
 		found = d->slot[s].clients.own;
 		found.redis = (uint8_t)own.redis;
 		found.obstacle = (uint8_t)own.obstacle;
