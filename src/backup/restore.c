@@ -277,10 +277,11 @@ check_interrupts(void)
 static const char *
 run_steps(struct restore *r)
 {
-	const char *why = check_again(r) ?: restore_files_copy(r) ?: check_again(r) ?:
-	    check_interrupts() ?: begin_pause(r) ?: restore_server_prepare_stop(r) ?: stop_server(r) ?:
-	    swap_files(r) ?: load_backup(r) ?: restore_proof_await_replicas(r);
+	const char *why = check_again(r) ?: restore_files_copy(r) ?: check_again(r);
 
+	why = why ?: check_interrupts() ?: begin_pause(r) ?: restore_server_prepare_stop(r);
+	why = why ?: stop_server(r) ?: swap_files(r);
+	why = why ?: load_backup(r) ?: restore_proof_await_replicas(r);
 	if (why != NULL)
 		return why;
 	stage = RESTORED;
@@ -425,8 +426,9 @@ static int
 run_command(struct restore *r)
 {
 	static char kept[TEXT_MAX];
-	const char *why = take_lock() ?: open_backup(r) ?: check_host(r) ?: check_backup(r) ?: check_fit(r);
+	const char *why = take_lock() ?: open_backup(r) ?: check_host(r);
 
+	why = why ?: check_backup(r) ?: check_fit(r);
 	if (why != NULL)
 		return report_failure(r, why);
 	print_plan(r);

@@ -320,10 +320,12 @@ static const char *
 swap_files(struct move *m)
 {
 	const struct restore *r = m->restore;
+	const char *why;
 
 	if (!r->layout.has_aof)
 		return replace_file(m, r->layout.snapshot);
-	return move_aof_parts(m) ?: replace_file(m, r->layout.aof) ?: move_file(m, name_manifest(r)) ?: move_file(m, r->layout.snapshot);
+	why = move_aof_parts(m) ?: replace_file(m, r->layout.aof);
+	return why ?: move_file(m, name_manifest(r)) ?: move_file(m, r->layout.snapshot);
 }
 
 static int
@@ -372,8 +374,10 @@ swap_files_back(const struct restore *r, int old)
 		why = move_file(&new, name_new_file(r));
 	if (why != NULL || old == -1)
 		return why;
-	if (r->layout.has_aof)
-		why = move_file(&back, name_manifest(r)) ?: move_aof_parts(&back) ?: move_file(&back, r->layout.aof);
+	if (r->layout.has_aof) {
+		why = move_file(&back, name_manifest(r)) ?: move_aof_parts(&back);
+		why = why ?: move_file(&back, r->layout.aof);
+	}
 	return why ?: move_file(&back, r->layout.snapshot);
 }
 

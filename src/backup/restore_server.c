@@ -285,7 +285,8 @@ inspect_running(struct restore *r, json_t *units, const redisReply *info)
 
 	if (target_info_is(info, "role", "slave"))
 		return restore_cluster_refuse_host(r, text_host(&master));
-	why = find_running_unit(r, units, info, &unit) ?: read_unit(r, unit) ?: restore_server_compare_files(r, info);
+	why = find_running_unit(r, units, info, &unit) ?: read_unit(r, unit);
+	why = why ?: restore_server_compare_files(r, info);
 	if (why != NULL)
 		return why;
 	r->has_data = target_info_is(info, "loading", "0");
