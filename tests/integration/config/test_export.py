@@ -12,7 +12,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from cluster import program
+from cluster import REPO, program
 
 pytestmark = [pytest.mark.root, pytest.mark.quick]
 KEY, OTHER_KEY = "ab" * 32, "cd" * 32
@@ -279,3 +279,15 @@ def test_each_host_needs_its_own_included_file(hosts):
     second.write("host.conf", b"# its own\n")
     assert second.run("import", exported.stdout).returncode == 0
     assert (second.dir / "host.conf").read_text() == "# its own\n"
+
+
+@pytest.mark.parametrize("export", sorted(REPO.glob("tests/unit/released/*/export")), ids=lambda path: path.parent.name)
+def test_the_export_of_a_release_is_imported_whole(export, tmp_path):
+    stored = json.loads(export.read_text())
+    command = shlex.join([program("svipctl"), "config", "import", "--dir", stored["directory"]])
+    script = f'ip link set lo up; mount --bind "$0" /run || exit 9\n{command}'
+    with export.open() as data:
+        subprocess.run(["unshare", "-mn", "sh", "-c", script, tmp_path], stdin=data, timeout=60, check=True)
+    assert len(stored["files"]) == 3
+    for path, content in stored["files"].items():
+        assert (tmp_path / Path(path).relative_to("/run")).read_bytes() == base64.b64decode(content)
