@@ -197,6 +197,7 @@ unit_tests = \
 	%D%/unit/test_edits \
 	%D%/unit/test_mover \
 	%D%/unit/test_priority \
+	%D%/unit/test_doubt \
 	%D%/unit/test_doubt_file \
 	%D%/unit/test_track_status \
 	%D%/unit/test_worker \

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "scenario.h"
@@ -209,6 +210,19 @@ STORY(a_restore_into_a_stopped_cluster_can_pause_without_force)
 	SAYS(svipctl(A, "auto-failover pause"), SUCCESS);
 }
 
+STORY(a_forced_pause_keeps_the_guard_from_touching_the_master)
+{
+	start(.before = aof_everywhere);
+	go_down_in_turn(shut_down, shut_down, shut_down);
+	boot_standbys();
+	run(10000);
+	SAYS(svipctl(B, "auto-failover pause force"), SUCCESS);
+	run(1000);
+	boot_a_without_files_or_svipd();
+	run(20000);
+	never("svipd.? > redis.A: CLIENT");
+}
+
 STORY(a_doubt_is_shared_only_while_no_pause_is_in_effect)
 {
 	start(.before = aof_everywhere, .down_after_ms = 60000);
@@ -317,13 +331,15 @@ make_acl_settings(void)
 
 /*
  * Such a block would only let a master that returns empty erase the last unblocked copy. at 0: it
- * would send its data at once; 1: it may lack the user as which svipd logs in.
+ * would send its data at once; 1: it may lack the user as which svipd logs in; 2: its delay is unknown.
  */
-SWEEP_BY(no_doubt_is_shared_if_an_empty_master_could_not_be_stopped, 0, 1, 1)
+SWEEP_BY(no_doubt_is_shared_if_an_empty_master_could_not_be_stopped, 0, 2, 1)
 {
 	start(.before = aof_everywhere, .conf = at == 1 ? make_acl_settings() : "");
 	for (int h = A; h <= C; h++)
 		world->redis[h].syncs_by_disk = at == 0;
+	if (at == 2)
+		refuse(B, REDIS_PORT, BY_SVIPD, "CONFIG GET repl-diskless-sync-delay", NOPERM);
 	go_down_in_turn(shut_down, power_off, power_off);
 	boot_standbys();
 	expect(45000, "host.B takes the VIP");
@@ -366,6 +382,68 @@ STORY(the_best_copy_yields_while_a_former_master_loads)
 	BETWEEN(missing_writes(master()), 0, 5);
 }
 
+STORY(the_best_copy_is_unblocked_beside_a_peer_that_may_not_block)
+{
+	start(.before = aof_everywhere);
+	go_down_in_turn(shut_down, shut_down, shut_down);
+	refuse(C, REDIS_PORT, BY_SVIPD, "CONFIG", NOPERM);
+	boot_standbys();
+	run(25000);
+	CHECK(world->redis[B].priority == 100);
+}
+
+/* C has even less, and no svipd. B's node has a note, but samples have also measured B's lag. */
+STORY(a_block_that_samples_have_proven_stays_beside_a_worse_replica)
+{
+	start();
+	stop_svipd(C);
+	lock_out(C, true);
+	run(2000);
+	lock_out(B, true);
+	shut_down(B);
+	run(20000);
+	power_on(B, SNAPSHOT);
+	run(10000);
+	power_off(A);
+	run(25000);
+	CHECK(world->redis[B].priority == 0);
+}
+
+/* C was stopped before A was replaced, so it boots as a replica of A, and A as a master. */
+static void
+boot_former_master_and_its_replica(void)
+{
+	start(.hosts = 5, .before = aof_everywhere, .conf = "handover-on-stop = off",
+	    .no_redis = 1 << D | 1 << E, .no_svipd = 1 << D | 1 << E);
+	shut_down(C);
+	run(2000);
+	shut_down(A);
+	run(45000);
+	CHECK(master() == B);
+	shut_down(B);
+	mark();
+	power_on(A, AOF);
+	power_on(C, AOF);
+}
+
+STORY(a_former_master_disconnects_a_replica_that_has_missed_the_same_failover)
+{
+	boot_former_master_and_its_replica();
+	expect(4000, "svipd.A > redis.A: CLIENT KILL TYPE slave");
+	run(20000);
+	never("redis.C drops its data");
+}
+
+/* Without its svipd, A stays a master, so C does link to it. */
+STORY(a_link_to_a_former_master_does_not_end_a_doubt)
+{
+	boot_former_master_and_its_replica();
+	kill_svipd(A);
+	expect(10000, "redis.C has replaced its data with that of redis.A");
+	run(10000);
+	CHECK(state_file(C, ".stale") != NULL && world->redis[C].priority == 0);
+}
+
 /* D has no svipd. Its link has been down for more than ten times Sentinel's timeout. */
 STORY(no_doubt_yields_to_a_replica_that_sentinel_would_not_promote)
 {
@@ -395,6 +473,24 @@ STORY(a_forced_handover_takes_the_copy_whose_note_has_got_furthest)
 	SAYS(svipctl_status(B), "the best replica, on 10.0.0.13,*--force");
 	SAYS(svipctl_handover(B, "force"), SUCCESS);
 	CHECK(master() == C && lost_writes() < TURN_WRITES / 10);
+}
+
+/* at: when C stops, within the interval at which a replica that is in step is read. */
+SWEEP_BY(a_stop_notes_the_offset_of_its_last_moment, 0, 2000, 1000)
+{
+	unsigned long noted = 0;
+	const char *facts;
+	uint32_t offset;
+
+	start(.before = aof_everywhere);
+	run(5000 + at);
+	offset = fake_redis_last(&world->redis[C])->offset;
+	stop_svipd(C);
+	expect(1000, "svipd.C exits");
+	facts = state_file(C, ".stale");
+	CHECK(facts != NULL);
+	facts = strchr(facts + strlen(facts) + 1, '\n');
+	CHECK(facts != NULL && sscanf(facts, " own %*s %*s %lu", &noted) == 1 && noted >= offset);
 }
 
 STORY(a_forced_handover_needs_a_target_if_nothing_ranks_the_copies)
