@@ -47,7 +47,6 @@ void
 guard_resume(int instance)
 {
 	master_of(instance)->guard.syncs_diskless = master_of(instance)->guard.delays_sync = true;
-	slot_of(instance)->auto_failover.history_has_holder = true;
 }
 
 /* A rebuilt master may lack svipd's ACL user, although the replicas can log in and copy it. */
@@ -59,13 +58,23 @@ has_own_user(int instance)
 	return user[0] != '\0' && strcmp(user, "default") != 0;
 }
 
+/*
+ * Until the VIP has had a holder, the applications still use the master's own address, so a failover
+ * would strand them. But a block has kept Sentinel from saving this copy, so it needs the guard.
+ */
+static bool
+is_wanted(int instance)
+{
+	return slot_had_holder(slot_of(instance)) ||
+	       master_of(instance)->max_loss.block.is_required;
+}
+
 enum guard_state
 guard_judge(int instance)
 {
 	const struct guard_settings *s = &master_of(instance)->guard;
 
-	/* Until the VIP has had a holder, the applications still use the master's own address. */
-	if (!permit_allows(PERMIT_AUTOMATIC) || !slot_had_holder(slot_of(instance)))
+	if (!permit_allows(PERMIT_AUTOMATIC) || !is_wanted(instance))
 		return GUARD_OFF;
 	if (!s->syncs_diskless || !s->delays_sync || has_own_user(instance))
 		return GUARD_WEAK;

@@ -39,7 +39,11 @@ liveness_is_heard(const struct core *c, int node, svip_ms now)
 bool
 liveness_is_unattended(const struct core *c, int node, svip_ms now)
 {
-	return node != c->conf.self && !liveness_is_heard(c, node, now);
+	for (int p = 0; p < c->conf.n_nodes; p++) {
+		if ((p == node || node == -1) && p != c->conf.self && !liveness_is_heard(c, p, now))
+			return true;
+	}
+	return false;
 }
 
 bool

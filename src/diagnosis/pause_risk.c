@@ -13,16 +13,12 @@ static bool
 is_master_unattended(const struct report *r, int instance)
 {
 	const struct slot *slot = &r->slot[instance];
-	bool has_silent_node = false;
+	int node = slot->trigger.node;
 
-	if (slot->trigger.node != -1)
-		return liveness_is_unattended(r->core, slot->trigger.node, r->now);
 	/* While the Sentinels are stopped, as in a restore, the master may be on this host. */
-	if (!report_master(r, instance).majority && slot->redis.role != ROLE_REPLICA)
+	if (node == -1 && !report_master(r, instance).majority && slot->redis.role != ROLE_REPLICA)
 		return false;
-	for (int p = 0; p < r->set->n_nodes; p++)
-		has_silent_node |= liveness_is_unattended(r->core, p, r->now);
-	return has_silent_node;
+	return liveness_is_unattended(r->core, node, r->now);
 }
 
 static int
@@ -45,7 +41,7 @@ pause_risk_find(const struct report *r)
 
 		if (node != -1 && is_master_unattended(r, i))
 			return text_of(
-			    "auto-failover was not paused, because all data of %s could be lost: the replica on %s is blocked, and svipd on the master's host is not heard. During a pause, nobody would keep the replicas from copying a master that returns empty. Bring that host back first, or see svipctl status. To pause anyway, add --force",
+			    "auto-failover was not paused, because all data of %s could be lost: the replica on %s is blocked, and this node does not hear from the master's svipd. During a pause, nobody would keep the replicas from copying a master that returns empty, and Sentinel might promote an older copy. Follow the advice of svipctl status first. To pause anyway, add --force",
 			    r->slot[i].name, text_addr(&r->set->node[node]));
 	}
 	return NULL;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster/guard.h"
+#include "cluster/liveness.h"
 #include "cluster/master.h"
 #include "cluster/target_share.h"
 #include "os/clock.h"
@@ -200,7 +201,9 @@ doubt_watch_is_suspended(int instance)
 	const struct master *m = master_of(instance);
 
 	return m->doubt.doubt.note.kind == DOUBT_SHARED && !m->max_loss.block.proven &&
-	       guard_judge(instance) != GUARD_WORKS;
+	       guard_judge(instance) != GUARD_WORKS &&
+	       liveness_is_unattended(
+	           &context_get()->core, slot_of(instance)->trigger.node, clock_ms());
 }
 
 void

@@ -50,9 +50,10 @@ struct protect_facts {
 /* The memory of a paused Redis, in bytes. */
 struct protect_memory {
 	uint64_t used;
-	uint64_t clients;   /* its number of connections */
-	uint64_t waiting;   /* those that are blocked, as by the pause */
-	uint64_t evicts_at; /* its maxmemory if its policy evicts keys, and otherwise 0 */
+	uint64_t clients;       /* its number of connections */
+	uint64_t waiting;       /* those that are blocked, as by the pause */
+	uint64_t largest_input; /* the largest query buffer of the last seconds */
+	uint64_t evicts_at;     /* its maxmemory if its policy evicts keys, and otherwise 0 */
 };
 
 /* The state for pausing and demoting one instance's local master. All zero at first. */

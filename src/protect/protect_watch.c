@@ -63,11 +63,12 @@ on_memory(int instance, const struct readiness_writes *info)
 	struct protect_memory m = { .used = info->used_memory,
 		.clients = info->clients,
 		.waiting = info->blocked_clients,
+		.largest_input = info->largest_input,
 		.evicts_at = info->noeviction ? 0 : info->maxmemory };
 
 	if (protect_note_memory(&slot_of(instance)->protect, &m))
 		log_warning(
-		    "%s: the commands that wait in the pause take too much of Redis' memory: ending the pause; if the master has been replaced, later writes here are lost",
+		    "%s: the clients' buffers take too much of Redis' memory during the pause: ending the pause; if the master has been replaced, later writes here are lost",
 		    slot_of(instance)->name);
 }
 

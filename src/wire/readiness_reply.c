@@ -113,6 +113,7 @@ readiness_reply_writes(const struct redisReply *r, struct readiness_writes *out)
 		{ "unexpected_error_replies", &out->rejected },
 		{ "connected_clients", &out->clients },
 		{ "blocked_clients", &out->blocked_clients },
+		{ "client_recent_max_input_buffer", &out->largest_input },
 		{ "maxclients", &out->maxclients },
 		{ "server_time_usec", &out->time_us },
 		{ "tcp_port", &out->port },

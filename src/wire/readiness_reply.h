@@ -45,8 +45,9 @@ struct readiness_writes {
 	/* Redis' own FAILOVER command is under way: it pauses writes, and refuses REPLICAOF. */
 	bool in_failover;
 	uint64_t clients, blocked_clients, maxclients;
-	uint64_t time_us; /* its wall clock; Redis 6.2 and later */
-	uint64_t port;    /* on which it listens; its TLS port only if it has no other */
+	uint64_t largest_input; /* bytes of the largest query buffer of the last seconds */
+	uint64_t time_us;       /* its wall clock; Redis 6.2 and later */
+	uint64_t port;          /* on which it listens; its TLS port only if it has no other */
 };
 void readiness_reply_writes(const struct redisReply *, struct readiness_writes *);
 

@@ -176,8 +176,9 @@ fake_redis_info(int h, const struct words *asked, struct reply *out)
 		    (long long)(world_ms() - r->started) / 1000);
 	if (wants(asked, "clients"))
 		reply_raw(&text,
-		    "# Clients\r\nconnected_clients:%d\r\nmaxclients:%d\r\nblocked_clients:%d\r\n",
-		    r->clients, r->maxclients ?: 10000, r->blocked_clients);
+		    "# Clients\r\nconnected_clients:%d\r\nmaxclients:%d\r\nblocked_clients:%d\r\n"
+		    "client_recent_max_input_buffer:%d\r\n",
+		    r->clients, r->maxclients ?: 10000, r->blocked_clients, r->largest_input);
 	if (wants(asked, "memory"))
 		reply_raw(&text,
 		    "# Memory\r\nused_memory:%d\r\nmaxmemory:%d\r\n"

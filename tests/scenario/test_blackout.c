@@ -239,6 +239,19 @@ STORY(a_doubt_is_shared_only_while_no_pause_is_in_effect)
 	never(PROMOTION);
 }
 
+STORY(a_pause_beside_the_masters_own_svipd_lifts_no_block)
+{
+	start(.before = aof_everywhere);
+	go_down_in_turn(shut_down, power_off, power_off);
+	boot_standbys();
+	world->host[A].on = true;
+	start_svipd(A);
+	run(10000);
+	SAYS(svipctl(A, "auto-failover pause"), SUCCESS);
+	run(60000);
+	never(PROMOTION);
+}
+
 /* ---- a copy without a note ---- */
 
 STORY(a_shared_doubt_outlasts_a_restart_of_svipd)

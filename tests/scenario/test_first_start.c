@@ -104,6 +104,26 @@ STORY(a_master_that_restarts_empty_before_its_host_has_svipd_stays_the_master)
 	CHECK(master() == A);
 }
 
+STORY(blocked_replicas_are_guarded_even_if_the_vip_has_had_no_holder)
+{
+	start_without_svipd(NULL);
+	start_svipd(B);
+	start_svipd(C);
+	run(15000);
+	shut_down(C);
+	shut_down(B);
+	power_off(A);
+	wipe_disk(A);
+	power_on(B, SNAPSHOT);
+	power_on(C, SNAPSHOT);
+	run(60000);
+	world->host[A].on = true;
+	start_sentinel(A);
+	start_redis(A, EMPTY, 0);
+	run(30000);
+	CHECK(master() != A && fake_redis_last(&world->redis[master()])->keys >= 1000);
+}
+
 STORY(a_restart_of_svipd_on_the_masters_host_hands_nothing_over)
 {
 	start_without_svipd(NULL);

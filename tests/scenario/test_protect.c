@@ -275,3 +275,17 @@ SWEEP_BY(a_long_pause_goes_on_beside_a_pool, 0, 1, 1)
 	run(30000);
 	never(RESUMED);
 }
+
+STORY(a_pool_that_was_busy_does_not_hide_a_stream)
+{
+	start();
+	world->redis[A].evicts = true;
+	world->redis[A].maxmemory = 50 * MB;
+	world->redis[A].client_buffers = 41 * MB;
+	world->redis[A].clients += 300;
+	pause_for_lost_peers();
+	world->redis[A].blocked_clients = 301;
+	world->redis[A].largest_input = 4 * MB;
+	world->redis[A].client_buffers += 4 * MB;
+	expect(1500, RESUMED);
+}
