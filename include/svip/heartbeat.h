@@ -81,8 +81,6 @@ struct hb_word {
  * keys stand for an entry of `sentinels` or an instance.
  */
 #define HB_WORD_FILE 0x7376697066696c65u /* "svipfile" */
-/* The key of the extension field with the digest of the settings in effect (core_settings()). */
-#define HB_WORD_SETTINGS 0x73766970636f6e66u /* "svipconf" */
 
 struct heartbeat {
 	uint64_t cluster;     /* keyless BLAKE2b of the cluster's name, 8 bytes */

@@ -195,11 +195,9 @@ joint_shared(const struct core *c, const struct peer *p)
 bool
 joint_same(const struct core *c, const struct peer *p)
 {
-	bool same_settings =
-	    p->settings != 0 ? p->settings == c->settings : same(p->digest_all, c->conf.digest_all);
-
 	return p->joint == c->joint.on && same(p->digest_safety, c->conf.digest_safety) &&
-	       same_settings && (!p->joint || same(p->digest_next, c->joint.next.digest_safety));
+	       same(p->digest_all, c->conf.digest_all) &&
+	       (!p->joint || same(p->digest_next, c->joint.next.digest_safety));
 }
 
 bool

@@ -119,7 +119,7 @@ establish(struct core *c, int i, const struct heartbeat *hb)
 		p->cand_guard_ms = 0;
 	p->incarnation = hb->incarnation;
 	p->cand_incarnation = 0;
-	p->file = p->settings = 0;
+	p->file = 0;
 	p->joined = SVIP_NEVER; /* only the new process's reports count */
 	CORE_EACH(n, c)
 		memset(&c->inst[n].peer[i], 0, sizeof(c->inst[n].peer[i]));
@@ -140,8 +140,6 @@ note_node(
 	for (int i = 0; i < hb->n_words; i++) {
 		if (hb->word[i].key == HB_WORD_FILE)
 			p->file = hb->word[i].value;
-		if (hb->word[i].key == HB_WORD_SETTINGS)
-			p->settings = hb->word[i].value;
 	}
 	p->maintenance = hb->maintenance;
 	p->observe = hb->observe;
@@ -341,7 +339,7 @@ enum { RECORDS = 2, OTHERS = 2 };
 static void
 put_words(struct core *c, struct heartbeat *hb, int fit)
 {
-	struct hb_word all[SVIP_SENTINELS_MAX + 2];
+	struct hb_word all[SVIP_SENTINELS_MAX + 1];
 	unsigned n = 0;
 
 	for (int s = 0; s < c->conf.n_sentinels; s++) {
@@ -350,8 +348,6 @@ put_words(struct core *c, struct heartbeat *hb, int fit)
 	}
 	/* Send c->file even if it is 0, so that peers learn when a pending file is reverted. */
 	all[n++] = (struct hb_word){ HB_WORD_FILE, c->file };
-	if (c->settings != 0)
-		all[n++] = (struct hb_word){ HB_WORD_SETTINGS, c->settings };
 	while (hb->n_words < (int)n && hb->n_words < HB_WORDS_MAX - OTHERS &&
 	       hb->n_words / 2 + RECORDS < fit)
 		hb->word[hb->n_words++] = all[c->next_word++ % n];

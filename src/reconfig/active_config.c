@@ -208,7 +208,6 @@ active_config_tell_core(void)
 
 	if (d->next != NULL)
 		return;
-	core_settings(&d->core, d->set->digest_effective);
 	core_config(&d->core, d->set->serial, d->set->digest_safety, d->set->digest_all, clock_ms(),
 	    events_list());
 	events_carry_out();

@@ -69,9 +69,8 @@ record_get_word_key(enum word_kind kind, uint64_t id)
 		[WORD_LAG] = 0x7265706c2d6c6167u,      /* "repl-lag" */
 		[WORD_MOVER] = 0x6d6f766572000000u,    /* "mover" */
 		[WORD_PAUSE] = 0x7376697070617573u,    /* "svippaus" */
-		/* The core sends these two, and cannot call wire. */
+		/* The core sends this one, and cannot call wire. */
 		[WORD_FILE] = HB_WORD_FILE,
-		[WORD_SETTINGS] = HB_WORD_SETTINGS,
 	};
 
 	return id ^ masks[kind];

@@ -134,9 +134,8 @@ enum word_kind {
 	WORD_LAG,      /* the lag of the sender's replica */
 	WORD_MOVER,    /* the state of the sender's mover */
 	/* About the node: */
-	WORD_PAUSE,    /* whether auto-failover is paused */
-	WORD_FILE,     /* a pending configuration file */
-	WORD_SETTINGS, /* the digest of the settings */
+	WORD_PAUSE, /* whether auto-failover is paused */
+	WORD_FILE,  /* a pending configuration file */
 	WORD_KINDS
 };
 

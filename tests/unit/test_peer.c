@@ -460,30 +460,6 @@ many_instances_take_several_heartbeats(void **state)
 }
 
 static void
-the_settings_in_effect_are_compared_if_the_peer_sends_them(void **state)
-{
-	struct heartbeat hb = beat(1);
-
-	core_settings(core, 5);
-	hear(&hb);
-	assert_int_equal(core->peer[1].config, CONFIG_SAME);
-
-	hb = beat(1);
-	assert_true(hb_say(&hb, HB_WORD_SETTINGS, 6));
-	hear(&hb);
-	assert_int_equal(core->peer[1].config, CONFIG_DIFFERS);
-
-	/* Not every heartbeat has the field, and digest_all no longer counts. */
-	hb = beat(1);
-	hb.digest_all[0] ^= 1;
-	hear(&hb);
-	core_settings(core, 6);
-	assert_int_equal(core->peer[1].config, CONFIG_SAME);
-	core_heartbeat(core, 0, now, 0, &hb);
-	assert_true(hb.word[1].key == HB_WORD_SETTINGS && hb.word[1].value == 6);
-}
-
-static void
 only_a_changed_file_is_told_at_once(void **state)
 {
 	static struct heartbeat hb;
@@ -568,7 +544,6 @@ main(void)
 		T(who_has_not_looked_at_its_kernel_says_no_hold),
 		T(what_was_heard_long_ago_is_not_echoed),
 		T(many_instances_take_several_heartbeats),
-		T(the_settings_in_effect_are_compared_if_the_peer_sends_them),
 		T(only_a_changed_file_is_told_at_once),
 		T(a_full_heartbeat_keeps_an_instance_and_its_consent_together),
 	};
