@@ -159,7 +159,7 @@ is_known_no_better(const struct doubt_copy *other, const struct dataset *own)
 }
 
 bool
-doubt_must_yield(const struct doubt_copy *copy, int n, int own, const struct master_view *m)
+doubt_must_waive(const struct doubt_copy *copy, int n, int own, const struct master_view *m)
 {
 	const struct dataset *data = &copy[own].data;
 	int rank[DOUBT_COPIES_MAX];
@@ -173,7 +173,7 @@ doubt_must_yield(const struct doubt_copy *copy, int n, int own, const struct mas
 	if (!data->past.knows_epoch || data->past.epoch != m->epoch)
 		return false;
 
-	/* 3. Only the best copy yields, because Sentinel may choose among several by chance. */
+	/* 3. Only the best copy waives it, because Sentinel may choose among several by chance. */
 	rank_copies(copy, n, rank);
 	for (int i = 0; i < n; i++) {
 		if (i == own || !copy[i].runs)
@@ -185,7 +185,7 @@ doubt_must_yield(const struct doubt_copy *copy, int n, int own, const struct mas
 	}
 
 	/*
-	 * 4. It yields for as long as Sentinel could promote another Redis in spite of the block.
+	 * 4. It does so while Sentinel could promote another Redis in spite of the block.
 	 */
 	return has_rival;
 }

@@ -5,7 +5,7 @@
  * a master may have gone on elsewhere. Only contact with the master ends that doubt. Pure.
  *
  * A block must not leave Sentinel a worse copy than the one that it blocks. So a host without a
- * note shares a peer's doubt, and the best copy yields to a Redis that nobody blocks.
+ * note shares a peer's doubt, and the best copy waives its block beside a Redis that nobody blocks.
  */
 #ifndef PRIORITY_DOUBT_H
 #define PRIORITY_DOUBT_H
@@ -53,7 +53,7 @@ enum { DOUBT_COPIES_MAX = SVIP_NODES_MAX + 1 };
 struct doubt_copy {
 	bool runs;
 	bool reported;    /* `data` is from its node; otherwise it has only an offset and keys */
-	bool blocked;     /* its node has blocked it, or only yields */
+	bool blocked;     /* its node has blocked it, or has waived that */
 	bool unblockable; /* Sentinel could promote it, and no node is about to prevent that */
 	struct dataset data;
 };
@@ -67,6 +67,6 @@ int doubt_find_best(const struct doubt_copy *, int n);
 bool doubt_is_surely_best(const struct doubt_copy *, int n, int best);
 
 /* Returns true if the doubt must not block copy[own] now. */
-bool doubt_must_yield(const struct doubt_copy *, int n, int own, const struct master_view *);
+bool doubt_must_waive(const struct doubt_copy *, int n, int own, const struct master_view *);
 
 #endif

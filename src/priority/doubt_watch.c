@@ -40,7 +40,7 @@ void
 doubt_watch_clear(int instance)
 {
 	watch_of(instance)->doubt = (struct doubt){ .blocks = false };
-	watch_of(instance)->yields = false;
+	watch_of(instance)->is_waived = false;
 }
 
 static bool
@@ -144,7 +144,7 @@ doubt_watch_listed(int instance, const struct survey *f)
 	}
 }
 
-/* A node that doubts blocks its Redis, or yields, unless it lacks the permission. */
+/* A node that doubts blocks its Redis, or waives that, unless it lacks the permission. */
 static bool
 is_under_control(unsigned flags)
 {
@@ -187,7 +187,7 @@ read_copies(const struct master_view *m, struct doubt_copy copy[COPIES])
 		if (node != m->node)
 			copy[node] = read_node_copy(m->instance, node);
 	}
-	/* Behind NAT, a Redis that seems to be on no node may be that of a peer which yields. */
+	/* Behind NAT, a Redis that seems to be on no node may be that of a peer with a waiver. */
 	if (stranger->promotable &&
 	    !has_peer_with(m->instance, TARGET_LOSS_DOUBT, TARGET_LOSS_BLOCKED))
 		copy[STRANGER] = (struct doubt_copy){
@@ -207,18 +207,18 @@ doubt_watch_is_suspended(int instance)
 }
 
 void
-doubt_watch_update_yield(int instance, bool is_proven)
+doubt_watch_update_waiver(int instance, bool is_proven)
 {
 	struct doubt_watch *w = watch_of(instance);
 	struct doubt_copy copy[COPIES];
 	struct master_view m;
 
-	w->yields = false;
+	w->is_waived = false;
 	if (!w->doubt.blocks || is_proven)
 		return;
 	m = context_master(instance, clock_ms());
 	read_copies(&m, copy);
-	w->yields = doubt_must_yield(copy, COPIES, m.core->conf.self, &m);
+	w->is_waived = doubt_must_waive(copy, COPIES, m.core->conf.self, &m);
 }
 
 void

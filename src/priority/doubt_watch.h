@@ -14,7 +14,7 @@
 struct doubt_watch {
 	struct doubt doubt;
 	struct dataset_past at_start; /* as the note of the previous process has it */
-	bool yields;
+	bool is_waived;
 	/* What each node has last said of its Redis. The last element is for one on no node. */
 	struct doubt_peer {
 		struct record_replica said;
@@ -46,8 +46,8 @@ void doubt_watch_listed(int instance, const struct survey *);
 /* Returns true if only a shared doubt calls for a block, and the guard is needed but does not work. */
 bool doubt_watch_is_suspended(int instance);
 
-/* Sets `yields`. A block that `is_proven` by samples is no mere doubt, and never yields. */
-void doubt_watch_update_yield(int instance, bool is_proven);
+/* Sets `is_waived`. A block that `is_proven` by samples is no mere doubt, and is never waived. */
+void doubt_watch_update_waiver(int instance, bool is_proven);
 
 /* Fills in which copy is the best, and what is known of each. */
 void doubt_watch_report(int instance, struct max_loss_status *);

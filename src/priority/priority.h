@@ -40,21 +40,21 @@ enum {
 
 enum priority_step {
 	PRIORITY_IDLE,
-	PRIORITY_IDENTIFY, /* INFO; yields a replica's priority, or -1 for a master */
+	PRIORITY_IDENTIFY, /* INFO; gives a replica's priority, or -1 for a master */
 	PRIORITY_TRY_SAVE, /* CONFIG REWRITE, to learn whether it is allowed */
 	/*
 	 * Write struct priority_record to disk. priority_next() returns this step until its result
 	 * is reported.
 	 */
 	PRIORITY_RECORD,
-	/* CONFIG GET; yields the priority, which may have changed during the disk write. */
+	/* CONFIG GET; gives the priority, which may have changed during the disk write. */
 	PRIORITY_VERIFY,
 	PRIORITY_RAISE, /* CONFIG SET to priority_value() */
-	PRIORITY_CHECK, /* CONFIG GET; yields the priority */
+	PRIORITY_CHECK, /* CONFIG GET; gives the priority */
 	PRIORITY_RAISED,
-	PRIORITY_COMPARE, /* CONFIG GET; yields the priority */
+	PRIORITY_COMPARE, /* CONFIG GET; gives the priority */
 	PRIORITY_RESTORE, /* CONFIG SET to the old value */
-	/* After a block: yields 0 if nobody has saved the temporary value in redis.conf, else 1. */
+	/* After a block: gives 0 if nobody has saved the temporary value in redis.conf, else 1. */
 	PRIORITY_COUNT,
 	PRIORITY_SAVE, /* CONFIG REWRITE */
 };

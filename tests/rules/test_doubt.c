@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The rules that say when a node shares a peer's doubt, and when a doubt yields. */
+/* The rules that say when a node shares a peer's doubt, and when it waives its block. */
 #include "priority/doubt.c"
 
 #include "table.h"
@@ -76,7 +76,7 @@ lose_rivals_svipd(uint64_t listed_offset)
 	};
 }
 
-TABLE(doubt_must_yield, start_with_rival, doubt_must_yield(copies, COPIES, OWN, &view))
+TABLE(doubt_must_waive, start_with_rival, doubt_must_waive(copies, COPIES, OWN, &view))
 {
 	ROW(1, "the master answers", view.well = true, !result);
 	ROW(1, "no majority names a master", view.majority = false, !result);

@@ -269,7 +269,7 @@ STORY(a_shared_doubt_outlasts_a_restart_of_svipd)
 }
 
 /* at 0: B has the newer copy, but shows no offset; 1: it shows that it is empty. */
-SWEEP_BY(a_doubt_yields_only_to_a_redis_that_is_known_to_be_no_better, 0, 1, 1)
+SWEEP_BY(a_block_is_waived_only_beside_a_redis_that_is_known_to_be_no_better, 0, 1, 1)
 {
 	start(.before = prefer_c);
 	go_down_in_turn(shut_down, power_off, power_off);
@@ -372,7 +372,7 @@ STORY(a_stop_of_svipd_alone_does_not_make_a_later_power_cut_wait)
 	expect(45000, "host.[BC] takes the VIP");
 }
 
-STORY(the_best_copy_yields_while_a_former_master_loads)
+STORY(the_best_copy_waives_its_block_while_a_former_master_loads)
 {
 	int last, other;
 
@@ -458,7 +458,7 @@ STORY(a_link_to_a_former_master_does_not_end_a_doubt)
 }
 
 /* D has no svipd. Its link has been down for more than ten times Sentinel's timeout. */
-STORY(no_doubt_yields_to_a_replica_that_sentinel_would_not_promote)
+STORY(no_block_is_waived_beside_a_replica_that_sentinel_would_not_promote)
 {
 	start(.hosts = 4, .no_svipd = 1 << D, .no_sentinel = 1 << D, .before = aof_everywhere,
 	    .down_after_ms = 5000);
