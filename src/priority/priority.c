@@ -167,14 +167,11 @@ follow(struct priority *p, enum priority_result result, int value)
 		p->record.old = value;
 		if (!done || value <= priority_value(&p->record))
 			return PRIORITY_IDLE;
-		return p->record.blocks ? PRIORITY_RECORD : PRIORITY_TRY_SAVE;
-	case PRIORITY_TRY_SAVE:
-		/*
-		 * Go on even if Redis cannot write redis.conf: Sentinel's CONFIG REWRITE then fails
-		 * too, so the temporary priority cannot reach the file.
-		 */
+		return p->record.blocks ? PRIORITY_RECORD : PRIORITY_MAY_SAVE;
+	case PRIORITY_MAY_SAVE:
+		/* Whether Redis can write redis.conf shows only at SAVE. */
 		p->record.in_file = done;
-		return done || result == PRIORITY_FAILED ? PRIORITY_RECORD : PRIORITY_IDLE;
+		return done ? PRIORITY_RECORD : PRIORITY_IDLE;
 	case PRIORITY_RECORD:
 		return done || p->record.blocks ? PRIORITY_VERIFY : PRIORITY_IDLE;
 	case PRIORITY_VERIFY:

@@ -4,14 +4,14 @@
  * value. It sets 1 to steer one failover, or 0 to block a promotion (priority/max_loss.h). No I/O:
  * the caller performs each step and reports its result.
  *
- *   IDLE > IDENTIFY > TRY_SAVE > RECORD > VERIFY > RAISE > RAISED > COMPARE > RESTORE > SAVE > IDLE
+ *   IDLE > IDENTIFY > MAY_SAVE > RECORD > VERIFY > RAISE > RAISED > COMPARE > RESTORE > SAVE > IDLE
  *
  * Sentinel sends CONFIG REWRITE during a failover, so the temporary value reaches redis.conf. The
  * record is therefore on the disk before RAISE, and stays until SAVE has succeeded. A process that
  * finds a record resumes at RAISED: from there on every step can be repeated.
  *
  * A block has no time limit. CONFIG REWRITE would erase what the operator has just put into
- * redis.conf. So a block skips TRY_SAVE, and also SAVE unless somebody else has saved the 0
+ * redis.conf. So a block skips MAY_SAVE, and also SAVE unless somebody else has saved the 0
  * (COUNT). The priority is read back regularly (CHECK), and set again after a restart of Redis.
  * A block goes on even if RECORD fails, and a request to steer ends it.
  */
@@ -41,7 +41,7 @@ enum {
 enum priority_step {
 	PRIORITY_IDLE,
 	PRIORITY_IDENTIFY, /* INFO; gives a replica's priority, or -1 for a master */
-	PRIORITY_TRY_SAVE, /* CONFIG REWRITE, to learn whether it is allowed */
+	PRIORITY_MAY_SAVE, /* asks whether CONFIG REWRITE is allowed; a trial would undo edits */
 	/*
 	 * Write struct priority_record to disk. priority_next() returns this step until its result
 	 * is reported.
@@ -70,7 +70,7 @@ enum priority_result {
 struct priority_record {
 	int old;
 	uint64_t epoch; /* of the master that is being replaced */
-	bool in_file;   /* Redis can write its configuration file */
+	bool in_file;   /* Redis may have saved the temporary value in its file */
 	bool blocks;    /* the temporary value is PRIORITY_BLOCKED */
 };
 

@@ -137,6 +137,53 @@ redis_server_rewrite(struct redis_server *set, int instance, redis_server_config
 	    on_rewritten, (uintptr_t)told);
 }
 
+static void
+tell_may_rewrite(struct link *l, uint64_t tag, enum redis_server_result result)
+{
+	if (result == CONFIG_DENIED)
+		l->config_access = result;
+	((redis_server_configured *)(uintptr_t)tag)(
+	    l->instance, result, -1, result == CONFIG_DENIED ? "an ACL denies CONFIG REWRITE" : "");
+}
+
+/* A denial is a bulk string. An error only shows that this login may not ask. */
+static void
+on_dry_run(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	enum redis_server_result result = CONFIG_NO_ANSWER;
+
+	if (reply != NULL)
+		result = reply->type == REDIS_REPLY_STRING ? CONFIG_DENIED : CONFIG_DONE;
+	tell_may_rewrite(((struct rkeep *)ctx)->ctx, tag, result);
+}
+
+static void
+on_malformed_rewrite(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
+{
+	struct link *l = ((struct rkeep *)ctx)->ctx;
+	const char *user = redis_server_auth(l)->user;
+
+	if (config_result(reply) != CONFIG_FAILED)
+		on_config(ctx, tag, reply, asked);
+	else if (rconn_ask(l->keep.conn,
+	             RCONN_WORDS(
+	                 "ACL", "DRYRUN", user[0] != '\0' ? user : "default", "CONFIG", "REWRITE"),
+	             on_dry_run, tag) != 0)
+		tell_may_rewrite(l, tag, CONFIG_NO_ANSWER);
+}
+
+/*
+ * Redis 6.2 tests the permission before it rejects a surplus argument. Later versions count the
+ * arguments first (processCommand() in server.c), but have ACL DRYRUN.
+ */
+int
+redis_server_may_rewrite(struct redis_server *set, int instance, redis_server_configured *told)
+{
+	return rconn_ask(set->link[instance].keep.conn,
+	    RCONN_WORDS("CONFIG", "REWRITE", "permission-check"), on_malformed_rewrite,
+	    (uintptr_t)told);
+}
+
 /* ---- other settings ---- */
 
 /* Handles the reply to CONFIG GET. `tag` is the caller's callback. */

@@ -44,7 +44,7 @@ perform(enum priority_step step)
 		return PRIORITY_LOST;
 	if (w.answer[step] != PRIORITY_DONE)
 		return w.answer[step];
-	if (step == PRIORITY_TRY_SAVE || step == PRIORITY_SAVE)
+	if (step == PRIORITY_SAVE)
 		w.file = w.memory;
 	if (step == PRIORITY_RECORD) {
 		w.recorded = true;
@@ -223,9 +223,10 @@ a_refusal_to_restore_keeps_the_record(void **state)
 static void
 a_redis_without_a_config_file_is_steered_too(void **state)
 {
-	w.answer[PRIORITY_TRY_SAVE] = w.answer[PRIORITY_SAVE] = PRIORITY_FAILED;
+	w.answer[PRIORITY_SAVE] = PRIORITY_FAILED;
 	run(1000);
 	assert_int_equal(w.memory, PRIORITY_STEERED);
+	p.record.in_file = false; /* as the caller learns from the error */
 	facts.epoch++;
 	run(500);
 	assert_settled(OLD);
@@ -377,7 +378,7 @@ static void
 a_refused_block_leaves_the_old_priority_and_no_record(void **state)
 {
 	for (int step = PRIORITY_IDENTIFY; step <= PRIORITY_RAISE; step++) {
-		if (step == PRIORITY_RECORD || step == PRIORITY_TRY_SAVE)
+		if (step == PRIORITY_RECORD || step == PRIORITY_MAY_SAVE)
 			continue;
 		setup(state);
 		want_block();
@@ -391,7 +392,7 @@ a_refused_block_leaves_the_old_priority_and_no_record(void **state)
 static void
 fill_disk(bool full)
 {
-	w.answer[PRIORITY_TRY_SAVE] = w.answer[PRIORITY_RECORD] = w.answer[PRIORITY_SAVE] =
+	w.answer[PRIORITY_RECORD] = w.answer[PRIORITY_SAVE] =
 	    full ? PRIORITY_FAILED : PRIORITY_DONE;
 }
 

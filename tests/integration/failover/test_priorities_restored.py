@@ -86,6 +86,18 @@ def test_a_record_is_kept_until_redis_is_back_and_allows_everything(ranked):
     assert c.hosts["h3"].log().count("replica-priority 1 -> 70") == 1
 
 
+@pytest.mark.ci
+def test_only_a_login_that_may_rewrite_steers_and_the_question_writes_nothing(ranked):
+    c = ranked
+    conf = c.hosts["h3"].dir / "redis-6379.d/redis.conf"
+    conf.write_text(edited := conf.read_text() + "acllog-max-len 2\n")
+    with c.redis("h3") as r:
+        r.call("ACL", "SETUSER", "default", "-config", "+config|get", "+config|set")
+    done = c.svipctl("h1", "handover", "mymaster", "--to", c.address("h3"), timeout=70)
+    assert done.returncode != 0 and "cannot change replica-priority" in c.hosts["h3"].log(), done
+    assert state(c, "h3") == (70, 70, False) and conf.read_text() == edited and c.holders() == {"h1"}
+
+
 def test_a_value_that_somebody_else_has_set_stays_and_a_damaged_record_is_reported(ranked):
     c = ranked
     leave_steered(c, "h3")

@@ -75,6 +75,16 @@ def test_every_redis_ends_up_with_an_edit_after_reboots_and_after_restarts(make_
         wait_ready(host)
     assert_all_have_loaded(c, hosts, "third")
 
+    change_passwords(hosts, "fourth")
+    target = next(host for host in hosts if call(c, host.name, "ROLE")[0] == "slave")
+    other = next(host for host in hosts if host != target and call(c, host.name, "ROLE")[0] == "slave")
+    call(c, other.name, "CONFIG", "SET", "replica-priority", 50)
+    target.sh(f"svipctl handover mymaster --to {c.address(target.name)}")
+    eventually(lambda: "1 -> 100: restored" in target.journal("-u", "svipd"), "svipd has steered", patience=60, every=0.5)
+    wait_ready(target)
+    eventually(lambda: "\nreplica-priority 1\n" not in (text := target.path(FILES[6379]).read_text()) and ">fourth" in text,
+               lambda: target.journal("-u", KEEPER))
+
 
 def list_keeper_notes(host: Server) -> list[dict]:
     return [row for row in notes(host) if row["name"] == "keep-edits"]
