@@ -59,8 +59,9 @@ has_own_user(int instance)
 }
 
 /*
- * Until the VIP has had a holder, the applications still use the master's own address, so a failover
- * would strand them. But a block has kept Sentinel from saving this copy, so it needs the guard.
+ * Until the VIP has had a holder, the applications still use the master's own address, so a
+ * failover would strand them. But a block has kept Sentinel from saving this copy, so it needs the
+ * guard.
  */
 static bool
 is_wanted(int instance)

@@ -36,8 +36,8 @@ bool liveness_has_left(const struct core *, int node, svip_ms now);
 bool liveness_is_heard(const struct core *, int node, svip_ms now);
 
 /*
- * Returns true if a Redis may be on a peer that is not heard. `node` is -1 if its address identifies
- * no node, as behind NAT. It may then be on any of them.
+ * Returns true if a Redis may be on a peer that is not heard. `node` is -1 if its address
+ * identifies no node, as behind NAT. It may then be on any of them.
  */
 bool liveness_is_unattended(const struct core *, int node, svip_ms now);
 

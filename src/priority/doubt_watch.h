@@ -43,7 +43,9 @@ bool doubt_watch_sample(
 void doubt_watch_hear_replica(int instance, int node, const struct record_replica *);
 void doubt_watch_listed(int instance, const struct survey *);
 
-/* Returns true if only a shared doubt calls for a block, and the guard is needed but does not work. */
+/*
+ * Returns true if only a shared doubt calls for a block, and the guard is needed but does not work.
+ */
 bool doubt_watch_is_suspended(int instance);
 
 /* Sets `is_waived`. A block that `is_proven` by samples is no mere doubt, and is never waived. */

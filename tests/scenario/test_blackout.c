@@ -344,7 +344,8 @@ make_acl_settings(void)
 
 /*
  * Such a block would only let a master that returns empty erase the last unblocked copy. at 0: it
- * would send its data at once; 1: it may lack the user as which svipd logs in; 2: its delay is unknown.
+ * would send its data at once; 1: it may lack the user as which svipd logs in; 2: its delay is
+ * unknown.
  */
 SWEEP_BY(no_doubt_is_shared_if_an_empty_master_could_not_be_stopped, 0, 2, 1)
 {
