@@ -322,7 +322,9 @@ const char *
 restore_server_inspect(struct restore *r)
 {
 	const struct target *t = &r->target;
-	json_t *units = units_read_any(t->given->unit ?: "*.service");
+	/* Listing all units is slow, so only the first look does that. */
+	const char *pattern = r->unit[0] != '\0' ? r->unit : t->given->unit ?: "*.service";
+	json_t *units = units_read_any(pattern);
 	struct target_info info = target_read_info(t, &t->instance->redis);
 	const char *why;
 
