@@ -102,14 +102,18 @@ edits_text_find_role(const char *text, struct edits_role *role)
 	}
 }
 
-static bool
-has_directive(const char *text)
+/* Counts the directives that a move does not change. */
+static int
+count_settings(const char *text)
 {
+	int n = 0;
+
 	for (const char *line = text; *line != '\0'; line = skip_line(line)) {
-		if (find_kind(line) != LINE_BLANK)
-			return true;
+		enum line_kind kind = find_kind(line);
+
+		n += kind != LINE_BLANK && kind != LINE_MASTER && kind != LINE_PRIORITY;
 	}
-	return false;
+	return n;
 }
 
 /* Returns true if `part` begins a line of the text, but is not all of any. */
@@ -136,9 +140,11 @@ edits_text_is_cut(const char *text, const char *earlier)
 	const char *newline = strrchr(text, '\n');
 	const char *last = newline != NULL ? newline + 1 : text;
 
-	if (!has_directive(text))
+	if (count_settings(text) == 0)
 		return true;
-	return *last != '\0' && strlen(text) < strlen(earlier) && is_part_of_line(last, earlier);
+	if (*last == '\0' || strlen(text) >= strlen(earlier))
+		return false;
+	return count_settings(text) < count_settings(earlier) || is_part_of_line(last, earlier);
 }
 
 /* Copies either the lines that a move changes, or all others. Returns the end of the copy. */

@@ -239,7 +239,8 @@ every_spelling_of_a_role_is_replaced_and_all_other_bytes_stay(void **state)
 static void
 a_file_that_is_cut_short_is_not_put_back(void **state)
 {
-	static const char *const cut[] = { "", "# Redis\n\n", "requirepass new-secret\ntimeout 1" };
+	static const char *const cut[] = { "", "# Redis\n\n", "requirepass new-secret\ntimeout 1",
+		"requirepass new-sec", "requirepass new-secret\n# A comment" };
 
 	for (size_t i = 0; i < sizeof(cut) / sizeof(cut[0]); i++) {
 		play(edit_in_place, cut[i]);
