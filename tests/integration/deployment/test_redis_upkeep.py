@@ -162,6 +162,16 @@ def test_an_upgrade_costs_one_handover_and_leaves_no_host_with_other_data(make_c
 
 
 @needs_hosts
+def test_updates_can_be_kept_from_redis(make_cluster):
+    """test_package.py shows the effect of these files."""
+    c, h1, *_ = begin(make_cluster, "redis", SAFE)
+    h1.sh("mkdir -p /etc/apt/apt.conf.d")
+    h1.follows("Upgrade Redis", 2)
+    assert h1.sh("cat /etc/apt/apt.conf.d/51keep-redis") == 'Unattended-Upgrade::Package-Blacklist { "redis"; };\n'
+    assert h1.sh("cat /etc/needrestart/conf.d/keep-redis.conf") == "$nrconf{override_rc}{qr(^redis-)} = 0;\n"
+
+
+@needs_hosts
 def test_a_replica_is_not_promoted_while_an_upgrade_pauses(make_cluster):
     """h3 stands for the upgraded replica. Its priority would make it the first choice."""
     c, h1, h2, h3 = begin(make_cluster, "redis", SAFE)
