@@ -8,6 +8,7 @@
 #include <err.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -72,6 +73,10 @@ check_backup(struct restore *r)
 	const char *why = snapshot_check(r->program, r->file, r->target.file, &r->snapshot);
 	long long rest = checked.st_size - r->snapshot.bytes;
 
+	if (why == NULL && fnmatch("*.[0-9]*.base.rdb", r->target.file, 0) == 0)
+		return text_of(
+		    "%s is only the first part of an append-only file, and lacks all later writes: load the whole directory into a private Redis, and take a snapshot of that",
+		    markup_escape(r->target.file));
 	if (why != NULL || rest == 0 || rest == END_MARK_BYTES)
 		return why;
 	return text_of(
@@ -216,8 +221,7 @@ stop_server(struct restore *r)
 		return why;
 	stage = STOPPED;
 	after = restore_files_date_snapshot(r);
-	if (!r->has_data || r->layout.has_aof || after.tv_sec != before.tv_sec ||
-	    after.tv_nsec != before.tv_nsec)
+	if (!r->has_data || after.tv_sec != before.tv_sec || after.tv_nsec != before.tv_nsec)
 		return NULL;
 	return text_of(
 	    "%s has stopped without saving its data, so only its replicas may have the latest writes: see «journalctl -u %s», and «svipctl status» for the next master",
@@ -300,7 +304,7 @@ clean_up(struct restore *r)
 	restore_files_remove_copy(r);
 	restore_cluster_read_pause(r);
 	if (stage != UNCHANGED && stage != RESTORED &&
-	    restore_cluster_find_master(r, &master) == MASTER_ELSEWHERE)
+	    restore_cluster_find_master(&r->target, &master) == MASTER_ELSEWHERE)
 		stage = REPLACED;
 	if (stage == REPLACED || (stage <= STOPPED && has_paused))
 		(void)end_pause(r);

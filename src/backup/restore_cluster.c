@@ -10,9 +10,9 @@
 #include "util/text.h"
 
 static json_t *
-ask_svipd(const struct restore *r, const char *line)
+ask_svipd(const struct target *t, const char *line)
 {
-	return client_ask(r->target.given->socket, line, 0, CLIENT_LIMIT_S);
+	return client_ask(t->given->socket, line, 0, CLIENT_LIMIT_S);
 }
 
 static const json_t *
@@ -47,9 +47,9 @@ find_newest_view(const json_t *status, const char *name)
 }
 
 static enum restore_master
-judge_master(const struct restore *r, const json_t *status, const char **name)
+judge_master(const struct target *t, const json_t *status, const char **name)
 {
-	const char *own = r->target.instance->name;
+	const char *own = t->instance->name;
 	const json_t *instance = find_named(json_object_get(status, "instances"), own);
 	const json_t *view = find_newest_view(status, own);
 	bool is_confirmed =
@@ -65,10 +65,10 @@ judge_master(const struct restore *r, const json_t *status, const char **name)
 }
 
 enum restore_master
-restore_cluster_find_master(const struct restore *r, const char **name)
+restore_cluster_find_master(const struct target *t, const char **name)
 {
-	json_t *status = ask_svipd(r, "status");
-	enum restore_master where = judge_master(r, status, name);
+	json_t *status = ask_svipd(t, "status");
+	enum restore_master where = judge_master(t, status, name);
 
 	json_decref(status);
 	return where;
@@ -85,7 +85,7 @@ restore_cluster_refuse_host(const struct restore *r, const char *master)
 const char *
 restore_cluster_check(struct restore *r)
 {
-	json_t *status = ask_svipd(r, "status");
+	json_t *status = ask_svipd(&r->target, "status");
 	const char *master, *why = NULL;
 
 	r->is_paused = field_is(status, "auto_failover", "paused");
@@ -96,7 +96,7 @@ restore_cluster_check(struct restore *r)
 		why = text_of(
 		    "a restore needs this host's svipd, which does not answer (%s). If the cluster is stopped, start only these here: «systemctl start ‹redis›-sentinel svipd»; " RESTORE_AGAIN,
 		    markup_escape(client_no(status)));
-	else if (judge_master(r, status, &master) == MASTER_ELSEWHERE)
+	else if (judge_master(&r->target, status, &master) == MASTER_ELSEWHERE)
 		why = restore_cluster_refuse_host(r, master);
 	else if (r->pause == PAUSE_UNNEEDED && r->target.set->expedite_ms > 0 &&
 	         !r->target.set->observe)
@@ -109,7 +109,7 @@ restore_cluster_check(struct restore *r)
 void
 restore_cluster_read_pause(struct restore *r)
 {
-	json_t *status = ask_svipd(r, "status");
+	json_t *status = ask_svipd(&r->target, "status");
 
 	if (field_true(status, "ok"))
 		r->is_paused = field_is(status, "auto_failover", "paused");
@@ -132,14 +132,14 @@ check_answer(json_t *answer, const char *verb)
 const char *
 restore_cluster_pause(struct restore *r)
 {
-	json_t *answer = ask_svipd(r, "auto-failover pause");
+	json_t *answer = ask_svipd(&r->target, "auto-failover pause");
 	const char *why;
 
 	if (field_is(answer, "error", "pause-refused")) {
 		progress_say(r->target.given, "warning:  ",
 		    "a blocked replica waits for a master whose svipd is not heard, and would copy that master during the pause even if it is empty: do not start that master's Redis until this command has ended");
 		json_decref(answer);
-		answer = ask_svipd(r, "auto-failover pause force");
+		answer = ask_svipd(&r->target, "auto-failover pause force");
 	}
 	/* A svipd that has not answered in time may still obey. */
 	r->is_paused |= answer == NULL;
@@ -151,7 +151,7 @@ restore_cluster_pause(struct restore *r)
 const char *
 restore_cluster_resume(struct restore *r)
 {
-	const char *why = check_answer(ask_svipd(r, "auto-failover resume"), "resumed");
+	const char *why = check_answer(ask_svipd(&r->target, "auto-failover resume"), "resumed");
 
 	r->is_paused = why != NULL;
 	return why;

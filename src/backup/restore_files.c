@@ -114,14 +114,10 @@ examine(const struct restore *r, const char *name)
 static const char *
 check_room(const struct restore *r)
 {
-	long long last =
-	    r->layout.has_aof || r->saves_at_stop ? examine(r, r->layout.snapshot).st_size : 0;
 	long long need, room;
 	struct statvfs disk;
 
-	if (last == 0 && !r->layout.has_aof)
-		last = r->memory;
-	need = r->snapshot.bytes + MAX(r->snapshot.bytes, r->has_data ? last : 0);
+	need = r->snapshot.bytes + MAX(r->snapshot.bytes, r->has_data ? r->memory : 0);
 	if (fstatvfs(r->directory, &disk) == -1)
 		return explain_error(r, ".", "examined");
 	room =
@@ -133,6 +129,24 @@ check_room(const struct restore *r)
 	    markup_escape(r->layout.directory), room / MB, need / MB + 1);
 }
 
+/* The stop of Redis or the restore itself would overwrite or delete such a backup. */
+static bool
+is_backup_in_use(const struct restore *r)
+{
+	const char *const names[] = { r->layout.snapshot, r->layout.aof, name_copy(r) };
+	struct stat backup;
+
+	if (fstat(r->file, &backup) == -1)
+		return false;
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+		struct stat own = examine(r, names[i]);
+
+		if (own.st_ino == backup.st_ino && own.st_dev == backup.st_dev)
+			return true;
+	}
+	return false;
+}
+
 static const char *
 check_directory(struct restore *r)
 {
@@ -141,6 +155,10 @@ check_directory(struct restore *r)
 	r->directory = open(r->layout.directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (r->directory == -1)
 		return explain_error(r, ".", "opened by Redis' user");
+	if (is_backup_in_use(r))
+		return text_of(
+		    "%s is one of Redis' own files, which the restore would overwrite: copy it to another directory now, and restore that copy",
+		    markup_escape(r->target.file));
 	parts = examine(r, r->layout.aof_directory);
 	if (r->layout.has_aof && parts.st_ino != 0 && parts.st_dev != examine(r, ".").st_dev)
 		return text_of(

@@ -42,7 +42,7 @@ struct restore {
 	bool has_data; /* it runs, and has finished loading; the next three need that */
 	long long keys_before;
 	long long memory;      /* the bytes of its data */
-	bool saves_at_stop;    /* its last writes reach its files without further ado */
+	bool saves_at_stop;    /* it writes a snapshot when it stops */
 	bool persists_nothing; /* at its next start */
 
 	/* restore_files.c */
@@ -71,7 +71,7 @@ enum restore_master {
 };
 
 /* Returns where the Sentinels have the master, and sets *name to its address, from text_of(). */
-enum restore_master restore_cluster_find_master(const struct restore *, const char **name);
+enum restore_master restore_cluster_find_master(const struct target *, const char **name);
 /* Returns the refusal for a host that does not run the master. */
 const char *restore_cluster_refuse_host(const struct restore *, const char *master);
 /* Fails unless svipd runs, and no newer view names another master. Sets `pause` and `is_paused`. */

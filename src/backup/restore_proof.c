@@ -267,7 +267,7 @@ restore_proof_await_replicas(struct restore *r)
 	for (;;) {
 		struct target_info info = target_read_info(&r->target, &r->target.instance->redis);
 		const char *named, *why, *obstacle = NULL;
-		enum restore_master where = restore_cluster_find_master(r, &named);
+		enum restore_master where = restore_cluster_find_master(&r->target, &named);
 		bool is_proven;
 
 		why = check_master(r, info.reply, where, named);

@@ -195,8 +195,8 @@ read_unit(struct restore *r, const json_t *unit)
 	(void)read_saved(unit, "databases", "16", word);
 	r->databases = atoll(word);
 	(void)read_saved(unit, "save", "3600", word);
-	r->saves_at_stop = r->layout.has_aof || word[0] != '\0';
-	r->persists_nothing = !r->saves_at_stop;
+	r->saves_at_stop = word[0] != '\0';
+	r->persists_nothing = !r->layout.has_aof && !r->saves_at_stop;
 	return NULL;
 }
 
@@ -292,10 +292,8 @@ inspect_running(struct restore *r, json_t *units, const redisReply *info)
 	r->has_data = target_info_is(info, "loading", "0");
 	r->keys_before = target_count_keys(info);
 	r->memory = tune_info_number(info, "used_memory_dataset");
-	r->saves_at_stop =
-	    r->layout.has_aof ||
-	    (read_running(r, "save", r->saves_at_stop ? "yes" : "")[0] != '\0' &&
-	        strstr(read_running(r, "shutdown-on-sigterm", ""), "nosave") == NULL);
+	r->saves_at_stop = read_running(r, "save", r->saves_at_stop ? "yes" : "")[0] != '\0' &&
+	                   strstr(read_running(r, "shutdown-on-sigterm", ""), "nosave") == NULL;
 	return NULL;
 }
 
@@ -371,12 +369,14 @@ await_rewrite(const struct restore *r)
 const char *
 restore_server_prepare_stop(struct restore *r)
 {
+	const char *why;
+
 	if (!r->has_data)
 		return NULL;
-	if (r->layout.has_aof)
-		return await_rewrite(r);
-	if (r->saves_at_stop)
-		return NULL;
+	/* An append-only file may be damaged or missing, so the old data always gets a snapshot. */
+	why = r->layout.has_aof ? await_rewrite(r) : NULL;
+	if (why != NULL || r->saves_at_stop)
+		return why;
 	if (read_running(r, "shutdown-on-sigterm", NULL) != NULL)
 		return set_running(r, "shutdown-on-sigterm", "save");
 	return set_running(r, "save", SAVE_AT_STOP);

@@ -125,6 +125,16 @@ def test_a_restore_stays_and_keeps_the_old_data(make_cluster, kind, persistence)
         h1.sh("test ! -e /var/lib/redis/dump.rdb")
 
 
+@pytest.mark.soak
+def test_the_old_data_gets_a_snapshot_that_can_be_restored_even_if_its_append_only_file_is_gone(make_cluster):
+    c, h1, h2, h3 = with_backup(make_cluster, QUICK + 'appendonly yes\nsave ""\n')
+    h1.sh("rm -r /var/lib/redis/appendonlydir")
+    old_files = restore(h1, "backup.rdb")["old_files"]
+    assert_restored(c)
+    restore(h1, f"{old_files}/dump.rdb")
+    assert [len(found) for found in keys(c)] == [51] * 3
+
+
 def with_two_masters(make_cluster):
     c = make_cluster(kind=Protected, start=False, instances=[Instance(), JOBS])
     hosts = [c.add(TwoMastersHost(c, name, {}, QUICK + SAFE)) for name in c.nodes]
@@ -192,10 +202,12 @@ def test_the_pause_is_forced_while_the_replicas_of_another_master_wait_for_its_h
 def test_nothing_changes_before_all_checks_have_passed_and_the_operator_agrees(make_cluster):
     c, h1, h2, h3 = with_backup(make_cluster)
     h1.sh("head -c -20 backup.rdb >short; gzip <backup.rdb >packed; : >empty; mkfifo pipe;"
-          "sed '1s/^REDIS..../REDIS0099/' backup.rdb >future; (cat backup.rdb; echo SET a 1) >aof")
+          "sed '1s/^REDIS..../REDIS0099/' backup.rdb >future; (cat backup.rdb; echo SET a 1) >aof;"
+          "cp backup.rdb appendonly.aof.1.base.rdb; install -o redis backup.rdb /var/lib/redis/dump.rdb")
     for file, words in {"missing": "No such file", "short": "Unexpected EOF", "packed": "Wrong signature",
                         "empty": "damaged", "pipe": "not a regular file", "future": "format version 99",
-                        "aof": "goes on for 8 bytes"}.items():
+                        "aof": "goes on for 8 bytes", "appendonly.aof.1.base.rdb": "only the first part",
+                        "/var/lib/redis/dump.rdb": "one of Redis' own files"}.items():
         assert words in refusal(h1, file)
 
     with c.redis("h1") as r:

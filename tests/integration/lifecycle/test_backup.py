@@ -86,6 +86,17 @@ def test_one_of_several_masters_must_be_named(make_cluster):
 
 
 @pytest.mark.ci
+@pytest.mark.auto_failover_off
+def test_a_master_that_the_sentinels_do_not_name_is_refused(make_cluster):
+    c = make_cluster()
+    call(c, "h2", "REPLICAOF", "NO", "ONE")
+    call(c, "h2", "ACL", "SETUSER", "default", "-slaveof", "-replicaof")  # so that nobody demotes it
+    socket = str(c.hosts["h2"].dir / "svipd.sock")
+    assert f"replaced as master by {c.address('h1')}:6379" in refusal(c, "h2", "-s", socket, "x")
+    assert back_up(c, "h1", "-s", str(c.hosts["h1"].dir / "svipd.sock"), "x")["ok"]
+
+
+@pytest.mark.ci
 def test_a_replica_that_is_not_in_sync_is_refused(make_cluster):
     c = start(make_cluster, sentinels=["h1"])
     c.end("h1", "sentinel")
