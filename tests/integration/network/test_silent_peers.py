@@ -12,7 +12,7 @@ pytestmark = pytest.mark.auto_failover_off
 
 
 def read_entry(c, host, peer):
-    listed = json.loads(netns.run(c.hosts[host].ns, "ip", "-j", "neigh", "show", c.address(peer), "nud", "all").stdout)
+    listed = json.loads(netns.run(c.hosts[host].ns, "ip", "-j", "neigh", "show", c.address(peer), "nud", "all"))
     return listed[0] if listed else {"state": []}
 
 
