@@ -128,7 +128,7 @@ check_answer(json_t *answer, const char *verb)
 	return why;
 }
 
-/* A restore must work while a host is off, even if another master's replicas are waiting for it. */
+/* The pause covers all masters, so only the operator may put another master's data at risk. */
 const char *
 restore_cluster_pause(struct restore *r)
 {
@@ -136,10 +136,8 @@ restore_cluster_pause(struct restore *r)
 	const char *why;
 
 	if (field_is(answer, "error", "pause-refused")) {
-		progress_say(r->target.given, "warning:  ",
-		    "a blocked replica waits for a master whose svipd is not heard, and would copy that master during the pause even if it is empty: do not start that master's Redis until this command has ended");
 		json_decref(answer);
-		answer = ask_svipd(&r->target, "auto-failover pause force");
+		return "the restore needs a pause of auto-failover, but a blocked replica of another master waits for a host that is not heard, and could lose all data during the pause: see «svipctl status». If that host stays off meanwhile, run «svipctl auto-failover pause --force»; " RESTORE_AGAIN;
 	}
 	/* A svipd that has not answered in time may still obey. */
 	r->is_paused |= answer == NULL;

@@ -179,7 +179,7 @@ def test_one_of_two_masters_is_restored_and_the_other_notices_nothing(make_clust
 
 
 @pytest.mark.soak
-def test_the_pause_is_forced_while_the_replicas_of_another_master_wait_for_its_host(make_cluster):
+def test_only_the_operator_forces_the_pause_while_the_replicas_of_another_master_wait_for_its_host(make_cluster):
     c, h1, h2, h3 = with_two_masters(make_cluster)
     h1.sh(f"svipctl backup mymaster backup.rdb; svipctl handover jobs 60 --to {c.address('h3')}; svipctl wait-ready 90")
     with c.redis("h1", JOBS.port) as one, c.redis("h2", JOBS.port) as other, c.redis("h3", JOBS.port) as master:
@@ -194,8 +194,9 @@ def test_the_pause_is_forced_while_the_replicas_of_another_master_wait_for_its_h
     eventually(lambda: c.peer("h1", "h3")["state"] == "silent", "h1 misses h3", patience=60)
     eventually(lambda: "--force" in h1.sh("! svipctl auto-failover pause || svipctl auto-failover resume"),
                "a plain pause is refused", patience=60, every=1)
-    assert "warning: a blocked replica" in finish(begin_restore(h1, "--yes", "mymaster", "backup.rdb"), 0)
-    assert auto_failover(c) == "on"
+    assert "svipctl auto-failover pause --force" in refusal(h1, "mymaster", "backup.rdb")
+    h1.sh("svipctl auto-failover pause --force")
+    assert restore(h1, "mymaster", "backup.rdb")["restored"] and auto_failover(c) == "paused"
 
 
 @pytest.mark.soak
