@@ -57,8 +57,12 @@ probe_entries(void *ctx)
 
 	silent.n_entries = 0;
 	rc = rtnl_dump_on(RTM_GETNEIGH, silent.peer[0].family, 0, on_neighbour);
-	for (int i = 0; i < silent.n_entries; i++)
-		rc = rtnl_probe_neighbour(&silent.entry[i]) ?: rc;
+	for (int i = 0; i < silent.n_entries; i++) {
+		int result = rtnl_probe_neighbour(&silent.entry[i]);
+
+		if (rc == 0)
+			rc = result;
+	}
 	return rc;
 }
 
