@@ -284,10 +284,11 @@ def test_each_host_needs_its_own_included_file(hosts):
 @pytest.mark.parametrize("export", sorted(REPO.glob("tests/unit/released/*/export")), ids=lambda path: path.parent.name)
 def test_the_export_of_a_release_is_imported_whole(export, tmp_path):
     stored = json.loads(export.read_text())
-    command = shlex.join([program("svipctl"), "config", "import", "--dir", stored["directory"]])
-    script = f'ip link set lo up; mount --bind "$0" /run || exit 9\n{command}'
+    # The program is opened first, because it may be below /run, too.
+    script = 'ip link set lo up; exec 3<"$1"; mount --bind "$0" /run || exit 9; exec /proc/self/fd/3 config import --dir "$2"'
     with export.open() as data:
-        subprocess.run(["unshare", "-mn", "sh", "-c", script, tmp_path], stdin=data, timeout=60, check=True)
+        subprocess.run(["unshare", "-mn", "sh", "-c", script, tmp_path, program("svipctl"), stored["directory"]],
+                       stdin=data, timeout=60, check=True)
     assert len(stored["files"]) == 3
     for path, content in stored["files"].items():
         assert (tmp_path / Path(path).relative_to("/run")).read_bytes() == base64.b64decode(content)
