@@ -176,7 +176,7 @@ doubt_must_waive(const struct doubt_copy *copy, int n, int own, const struct mas
 	/* 3. Only the best copy waives it, because Sentinel may choose among several by chance. */
 	rank_copies(copy, n, rank);
 	for (int i = 0; i < n; i++) {
-		if (i == own || !copy[i].runs)
+		if (i == own)
 			continue;
 		if (rank[i] > rank[own] ||
 		    (copy[i].unblockable && !is_known_no_better(&copy[i], data)))

@@ -80,7 +80,8 @@ TABLE(doubt_must_waive, start_with_rival, doubt_must_waive(copies, COPIES, OWN, 
 {
 	ROW(1, "the master answers", view.well = true, !result);
 	ROW(1, "no majority names a master", view.majority = false, !result);
-	ROW(1, "the local Redis is down", copies[OWN].runs = false, !result);
+	ROW(1, "the local Redis is down", (copies[OWN].runs = false, lose_rivals_svipd(900)),
+	    !result);
 	ROW(2, "it has missed a failover", view.epoch++, !result);
 	ROW(2, "its note has no epoch", copies[OWN].data.past.knows_epoch = false, !result);
 	ROW(3, "a third copy has got further", copies[THIRD] = make_noted_copy(EPOCH, 901),

@@ -279,6 +279,7 @@ TABLE(try_stricter_plan, start_with_worse,
     (plan_by_data(&facts, &plan), try_stricter_plan(&facts, &plan)))
 {
 	ROW(1, "the difference is harmless", first->differs = DIFFERENCE_WARNING, !result);
+	ROW(1, "it is not", USUAL, result && plan.verdict == PLAN_STEER && plan.target == 1);
 	ROW(2, "Sentinel cannot be steered to the other", second->steerable = false, !result);
 	ROW(3, "the other has fewer writes", set_offset(second, 850), !result && plan.target == 0);
 	ROW(3, "the other has just as many", USUAL, result && plan.target == 1);
