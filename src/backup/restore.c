@@ -458,13 +458,14 @@ run_command(struct restore *r)
 int
 restore_backup(const struct given *g)
 {
-	static struct restore r = { .file = -1, .directory = -1, .watch = -1 };
+	static struct restore r;
 	int status;
 
 	if (g->json && !g->yes && !g->dry_run)
 		errx(USAGE, "restore cannot ask with -j: add --yes or --dry-run");
 	if (!target_open(&r.target, g))
 		return FAILED;
+	r.file = r.directory = r.watch = -1;
 	r.replicas = json_object();
 	status = run_command(&r);
 	json_decref(r.replicas);
