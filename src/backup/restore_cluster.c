@@ -15,19 +15,6 @@ ask_svipd(const struct target *t, const char *line)
 	return client_ask(t->given->socket, line, 0, CLIENT_LIMIT_S);
 }
 
-static const json_t *
-find_named(const json_t *array, const char *name)
-{
-	const json_t *each;
-	size_t i;
-
-	json_array_foreach(array, i, each) {
-		if (field_is(each, "name", name))
-			return each;
-	}
-	return NULL;
-}
-
 /* The highest epoch prevails among Sentinels. At the same epoch, doubt counts against this host. */
 static const json_t *
 find_newest_view(const json_t *status, const char *name)
@@ -36,7 +23,7 @@ find_newest_view(const json_t *status, const char *name)
 	size_t i;
 
 	json_array_foreach(json_object_get(status, "sentinels"), i, sentinel) {
-		const json_t *view = find_named(json_object_get(sentinel, "views"), name);
+		const json_t *view = field_find_named(json_object_get(sentinel, "views"), name);
 		json_int_t lead = field_int(view, "epoch", -1) - field_int(newest, "epoch", -1);
 
 		if (field_text(view, "master", NULL) != NULL &&
@@ -50,7 +37,7 @@ static enum restore_master
 judge_master(const struct target *t, const json_t *status, const char **name)
 {
 	const char *own = t->instance->name;
-	const json_t *instance = find_named(json_object_get(status, "instances"), own);
+	const json_t *instance = field_find_named(json_object_get(status, "instances"), own);
 	const json_t *view = find_newest_view(status, own);
 	bool is_confirmed =
 	    field_true(instance, "named_here") &&

@@ -32,6 +32,19 @@ field_is(const json_t *object, const char *key, const char *word)
 	return strcmp(field_text(object, key, ""), word) == 0;
 }
 
+const json_t *
+field_find_named(const json_t *array, const char *name)
+{
+	const json_t *each;
+	size_t i;
+
+	json_array_foreach(array, i, each) {
+		if (field_is(each, "name", name))
+			return each;
+	}
+	return NULL;
+}
+
 const char *
 field_first(const json_t *object, const char *key, const char *otherwise)
 {

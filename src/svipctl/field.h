@@ -15,6 +15,9 @@ json_int_t field_int(const json_t *object, const char *key, json_int_t otherwise
 bool field_true(const json_t *object, const char *key);
 bool field_is(const json_t *object, const char *key, const char *word);
 
+/* Returns the first object of the array whose field "name" is this name, or NULL. */
+const json_t *field_find_named(const json_t *array, const char *name);
+
 /* Returns the first string of an array field, or `otherwise`. */
 const char *field_first(const json_t *object, const char *key, const char *otherwise);
 
