@@ -3,13 +3,9 @@
  * a note: they do not show what the master has done since. */
 #include "doubt.h"
 
-/* ---- the past ---- */
+#include "max_loss.h"
 
-static bool
-is_named_master(const struct doubt_facts *f)
-{
-	return f->data->master && f->master->majority && f->master->me;
-}
+/* ---- the past ---- */
 
 /* Such a replica has either kept running, or has synchronised since its start. */
 static bool
@@ -46,7 +42,8 @@ track_past(struct doubt *doubt, const struct doubt_facts *f)
 {
 	struct dataset_past *past = &doubt->note.past;
 	const struct dataset *d = f->data;
-	bool has_contact = is_named_master(f) || (d->linked && has_followed_master(f));
+	bool has_contact =
+	    max_loss_is_named_master(f->master, f->data) || (d->linked && has_followed_master(f));
 
 	estimate_epoch(past, f);
 	if (d->loading)
@@ -67,7 +64,7 @@ track_past(struct doubt *doubt, const struct doubt_facts *f)
 bool
 doubt_has_met_master(const struct doubt_facts *f)
 {
-	return has_followed_master(f) || is_named_master(f);
+	return has_followed_master(f) || max_loss_is_named_master(f->master, f->data);
 }
 
 static bool

@@ -218,9 +218,8 @@ follows_unsampled(const struct max_loss_block *b, const struct dataset *d, svip_
 	       d->at.offset != b->follows_from;
 }
 
-/* Returns true if the local Redis is the master, by its own report and that of a majority. */
-static bool
-is_named_master(const struct master_view *m, const struct dataset *d)
+bool
+max_loss_is_named_master(const struct master_view *m, const struct dataset *d)
 {
 	return d->master && m->majority && m->me;
 }
@@ -234,7 +233,7 @@ is_within_limit(const struct timeline *log, const struct master_view *m, const s
 	struct position tolerated =
 	    timeline_within(log, m->epoch, m->alive, limit_ms - TIMELINE_POLL_MS);
 
-	if (is_named_master(m, d))
+	if (max_loss_is_named_master(m, d))
 		return true;
 	if (!m->majority || lack->everything || d->loading)
 		return false;
@@ -248,7 +247,7 @@ may_end_block(const struct max_loss_block *b, const struct timeline *log,
 	struct position in_sync = timeline_needed(log, m->epoch, m->alive);
 
 	/* 1. It is the master, or follows one against which it cannot be measured. */
-	if (is_named_master(m, d) || follows_unsampled(b, d, now))
+	if (max_loss_is_named_master(m, d) || follows_unsampled(b, d, now))
 		return true;
 
 	/*

@@ -69,6 +69,9 @@ bool max_loss_exceeds(const struct max_loss_lack *, svip_ms limit_ms);
 
 /* ---- whether a node's own Redis is blocked ---- */
 
+/* Returns true if the local Redis is the master, by its own report and that of a majority. */
+bool max_loss_is_named_master(const struct master_view *, const struct dataset *);
+
 /* All zero: it is not. */
 struct max_loss_block {
 	bool is_required;          /* it has lacked too much, or may have, and has not caught up */

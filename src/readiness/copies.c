@@ -51,7 +51,7 @@ read_surplus(int instance, const struct member_replica *r)
  * has booted as one has none, and nor has a replica that still follows that Redis.
  */
 static bool
-has_followed_master(const struct member_list *all, const struct replication_candidate *c)
+is_listed_as_linked(const struct member_list *all, const struct replication_candidate *c)
 {
 	for (const struct member_replica *r = all->replica; r < all->replica + all->n; r++) {
 		if (c->follows.id == svip_host_id(&r->row.listed.host))
@@ -71,7 +71,7 @@ copies_read(int instance, const struct member_list *all)
 		surplus_choose(&found.surplus, &surplus);
 		if (r->down)
 			continue;
-		if (r->link != OBSTACLE_UNKNOWN || has_followed_master(all, &r->row.listed))
+		if (r->link != OBSTACLE_UNKNOWN || is_listed_as_linked(all, &r->row.listed))
 			found.replicas = REPLICAS_KEPT_RUNNING;
 		else if (found.replicas == REPLICAS_UNCHECKED)
 			found.replicas = REPLICAS_RESTARTED;
