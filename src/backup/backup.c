@@ -3,7 +3,7 @@
  * `svipctl backup`: has the server's client fetch a snapshot, and its checker read it. Must
  * work without svipd, replace no file, and leave none under the given name unless it is sound.
  */
-#include "restore_in.h"
+#include "backup_in.h"
 
 #include <err.h>
 #include <errno.h>
@@ -108,7 +108,7 @@ check_server(struct backup *b)
 	b->is_replica = target_info_is(info.reply, "role", "slave");
 	if (target_info_is(info.reply, "loading", "1"))
 		why = text_of("%s is loading its data: try again when it has finished", t->name);
-	else if (!b->is_replica && restore_cluster_find_master(t, &master) == MASTER_ELSEWHERE)
+	else if (!b->is_replica && target_find_master(t, &master) == MASTER_ELSEWHERE)
 		why = text_of(
 		    "%s has been replaced as master by %s, so its data is outdated: " TAKE_ELSEWHERE,
 		    t->name, markup_escape(master));

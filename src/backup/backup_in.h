@@ -67,6 +67,22 @@ bool target_info_is(const redisReply *, const char *name, const char *value);
 struct svip_host target_get_master(const redisReply *);
 long long target_count_keys(const redisReply *);
 
+/* Sends a command to the local svipd. The caller frees the answer. */
+json_t *target_ask_svipd(const struct target *, const char *line);
+
+enum target_place {
+	MASTER_UNKNOWN,
+	MASTER_LIKELY_HERE, /* only a minority of the Sentinels says so */
+	MASTER_HERE,
+	MASTER_ELSEWHERE,
+};
+
+/* Returns where the Sentinels have the master, and sets *name to its address, from text_of(). */
+enum target_place target_find_master(const struct target *, const char **name);
+/* Does the same with an answer to `status` that the caller has already. */
+enum target_place target_judge_master(
+    const struct target *, const json_t *status, const char **name);
+
 /* ---- program.c ---- */
 
 #define PROGRAM_FILE "/dev/fd/3" /* the name under which a program finds its `file` */

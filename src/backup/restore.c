@@ -304,7 +304,7 @@ clean_up(struct restore *r)
 	restore_files_remove_copy(r);
 	restore_cluster_read_pause(r);
 	if (stage != UNCHANGED && stage != RESTORED &&
-	    restore_cluster_find_master(&r->target, &master) == MASTER_ELSEWHERE)
+	    target_find_master(&r->target, &master) == MASTER_ELSEWHERE)
 		stage = REPLACED;
 	if (stage == REPLACED || (stage <= STOPPED && has_paused))
 		(void)end_pause(r);

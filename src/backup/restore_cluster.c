@@ -9,58 +9,6 @@
 #include "svipctl/field.h"
 #include "util/text.h"
 
-static json_t *
-ask_svipd(const struct target *t, const char *line)
-{
-	return client_ask(t->given->socket, line, 0, CLIENT_LIMIT_S);
-}
-
-/* The highest epoch prevails among Sentinels. At the same epoch, doubt counts against this host. */
-static const json_t *
-find_newest_view(const json_t *status, const char *name)
-{
-	const json_t *sentinel, *newest = NULL;
-	size_t i;
-
-	json_array_foreach(json_object_get(status, "sentinels"), i, sentinel) {
-		const json_t *view = field_find_named(json_object_get(sentinel, "views"), name);
-		json_int_t lead = field_int(view, "epoch", -1) - field_int(newest, "epoch", -1);
-
-		if (field_text(view, "master", NULL) != NULL &&
-		    (lead > 0 || (lead == 0 && !field_true(view, "here"))))
-			newest = view;
-	}
-	return newest;
-}
-
-static enum restore_master
-judge_master(const struct target *t, const json_t *status, const char **name)
-{
-	const char *own = t->instance->name;
-	const json_t *instance = field_find_named(json_object_get(status, "instances"), own);
-	const json_t *view = find_newest_view(status, own);
-	bool is_confirmed =
-	    field_true(instance, "named_here") &&
-	    field_int(instance, "confirmations", 0) >= field_int(instance, "majority", 1);
-
-	*name = text_of("%s", field_text(view, "master", ""));
-	if (view == NULL)
-		return MASTER_UNKNOWN;
-	if (is_confirmed && field_int(instance, "epoch", 0) >= field_int(view, "epoch", 0))
-		return MASTER_HERE;
-	return field_true(view, "here") ? MASTER_LIKELY_HERE : MASTER_ELSEWHERE;
-}
-
-enum restore_master
-restore_cluster_find_master(const struct target *t, const char **name)
-{
-	json_t *status = ask_svipd(t, "status");
-	enum restore_master where = judge_master(t, status, name);
-
-	json_decref(status);
-	return where;
-}
-
 const char *
 restore_cluster_refuse_host(const struct restore *r, const char *master)
 {
@@ -72,7 +20,7 @@ restore_cluster_refuse_host(const struct restore *r, const char *master)
 const char *
 restore_cluster_check(struct restore *r)
 {
-	json_t *status = ask_svipd(&r->target, "status");
+	json_t *status = target_ask_svipd(&r->target, "status");
 	const char *master, *why = NULL;
 
 	r->is_paused = field_is(status, "auto_failover", "paused");
@@ -83,7 +31,7 @@ restore_cluster_check(struct restore *r)
 		why = text_of(
 		    "a restore needs this host's svipd, which does not answer (%s). If the cluster is stopped, start only these here: «systemctl start ‹redis›-sentinel svipd»; " RESTORE_AGAIN,
 		    markup_escape(client_no(status)));
-	else if (judge_master(&r->target, status, &master) == MASTER_ELSEWHERE)
+	else if (target_judge_master(&r->target, status, &master) == MASTER_ELSEWHERE)
 		why = restore_cluster_refuse_host(r, master);
 	else if (r->pause == PAUSE_UNNEEDED && r->target.set->expedite_ms > 0 &&
 	         !r->target.set->observe)
@@ -96,7 +44,7 @@ restore_cluster_check(struct restore *r)
 void
 restore_cluster_read_pause(struct restore *r)
 {
-	json_t *status = ask_svipd(&r->target, "status");
+	json_t *status = target_ask_svipd(&r->target, "status");
 
 	if (field_true(status, "ok"))
 		r->is_paused = field_is(status, "auto_failover", "paused");
@@ -119,7 +67,7 @@ check_answer(json_t *answer, const char *verb)
 const char *
 restore_cluster_pause(struct restore *r)
 {
-	json_t *answer = ask_svipd(&r->target, "auto-failover pause");
+	json_t *answer = target_ask_svipd(&r->target, "auto-failover pause");
 	const char *why;
 
 	if (field_is(answer, "error", "pause-refused")) {
@@ -136,7 +84,8 @@ restore_cluster_pause(struct restore *r)
 const char *
 restore_cluster_resume(struct restore *r)
 {
-	const char *why = check_answer(ask_svipd(&r->target, "auto-failover resume"), "resumed");
+	const char *why =
+	    check_answer(target_ask_svipd(&r->target, "auto-failover resume"), "resumed");
 
 	r->is_paused = why != NULL;
 	return why;

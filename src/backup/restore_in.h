@@ -6,7 +6,7 @@
  *   restore_proof    whether Redis has loaded the file, and the replicas have copied it
  *   restore_server   the Redis before the restore: its unit and settings; stopping and starting it
  *   restore_files    the files in Redis' directory
- *   restore_cluster  what svipd knows of the master, and the pause of auto-failover
+ *   restore_cluster  whether svipd allows a restore here, and the pause of auto-failover
  *
  * Every run does all steps, so running the command again finishes a restore from any state. A run
  * leaves only a mark for the next, which says that the pause is a restore's.
@@ -63,15 +63,6 @@ struct restore {
 
 /* ---- restore_cluster.c ---- */
 
-enum restore_master {
-	MASTER_UNKNOWN,
-	MASTER_LIKELY_HERE, /* only a minority of the Sentinels says so */
-	MASTER_HERE,
-	MASTER_ELSEWHERE,
-};
-
-/* Returns where the Sentinels have the master, and sets *name to its address, from text_of(). */
-enum restore_master restore_cluster_find_master(const struct target *, const char **name);
 /* Returns the refusal for a host that does not run the master. */
 const char *restore_cluster_refuse_host(const struct restore *, const char *master);
 /* Fails unless svipd runs, and no newer view names another master. Sets `pause` and `is_paused`. */

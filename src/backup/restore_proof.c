@@ -212,8 +212,7 @@ lacks_any_copy(const struct restore *r)
 
 /* Returns what the proof still lacks, or NULL. A host that is off is slow to ask, so it is last. */
 static const char *
-find_obstacle(
-    struct restore *r, const redisReply *master, enum restore_master where, bool *is_listed)
+find_obstacle(struct restore *r, const redisReply *master, enum target_place where, bool *is_listed)
 {
 	const char *lagging;
 
@@ -231,7 +230,7 @@ find_obstacle(
 
 static const char *
 check_master(
-    const struct restore *r, const redisReply *info, enum restore_master where, const char *named)
+    const struct restore *r, const redisReply *info, enum target_place where, const char *named)
 {
 	struct svip_host followed = target_get_master(info);
 
@@ -267,7 +266,7 @@ restore_proof_await_replicas(struct restore *r)
 	for (;;) {
 		struct target_info info = target_read_info(&r->target, &r->target.instance->redis);
 		const char *named, *why, *obstacle = NULL;
-		enum restore_master where = restore_cluster_find_master(&r->target, &named);
+		enum target_place where = target_find_master(&r->target, &named);
 		bool is_proven;
 
 		why = check_master(r, info.reply, where, named);

@@ -11,6 +11,7 @@
 
 #include "conf/conf.h"
 #include "svipctl/client.h"
+#include "svipctl/field.h"
 #include "util/text.h"
 
 static const char *
@@ -116,4 +117,58 @@ target_count_keys(const redisReply *info)
 		keys += strtoll(at, NULL, 10);
 	}
 	return keys;
+}
+
+/* ---- where the master is ---- */
+
+json_t *
+target_ask_svipd(const struct target *t, const char *line)
+{
+	return client_ask(t->given->socket, line, 0, CLIENT_LIMIT_S);
+}
+
+/* The highest epoch prevails among Sentinels. At the same epoch, doubt counts against this host. */
+static const json_t *
+find_newest_view(const json_t *status, const char *name)
+{
+	const json_t *sentinel, *newest = NULL;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "sentinels"), i, sentinel) {
+		const json_t *view = field_find_named(json_object_get(sentinel, "views"), name);
+		json_int_t lead = field_int(view, "epoch", -1) - field_int(newest, "epoch", -1);
+
+		if (field_text(view, "master", NULL) != NULL &&
+		    (lead > 0 || (lead == 0 && !field_true(view, "here"))))
+			newest = view;
+	}
+	return newest;
+}
+
+enum target_place
+target_judge_master(const struct target *t, const json_t *status, const char **name)
+{
+	const char *own = t->instance->name;
+	const json_t *instance = field_find_named(json_object_get(status, "instances"), own);
+	const json_t *view = find_newest_view(status, own);
+	bool is_confirmed =
+	    field_true(instance, "named_here") &&
+	    field_int(instance, "confirmations", 0) >= field_int(instance, "majority", 1);
+
+	*name = text_of("%s", field_text(view, "master", ""));
+	if (view == NULL)
+		return MASTER_UNKNOWN;
+	if (is_confirmed && field_int(instance, "epoch", 0) >= field_int(view, "epoch", 0))
+		return MASTER_HERE;
+	return field_true(view, "here") ? MASTER_LIKELY_HERE : MASTER_ELSEWHERE;
+}
+
+enum target_place
+target_find_master(const struct target *t, const char **name)
+{
+	json_t *status = target_ask_svipd(t, "status");
+	enum target_place where = target_judge_master(t, status, name);
+
+	json_decref(status);
+	return where;
 }
