@@ -12,6 +12,7 @@
 #include "os/clock.h"
 #include "svipctl/field.h"
 #include "util/text.h"
+#include "wire/replication_reply.h"
 
 enum { LIMIT_MS = 300000, LIMIT_MS_PER_MB = 1000, UNIT_POLL_MS = 500 };
 
@@ -90,18 +91,15 @@ restore_proof_await_load(struct restore *r, const char **why)
 
 /* ---- who the replicas are ---- */
 
-/* A backup in progress is listed, too, with port 0. */
+/* Sentinel may list a backup, too, with port 0. */
 static json_t *
-add_replica(struct restore *r, const char *name, const char *port)
+add_replica(struct restore *r, const struct svip_host *host)
 {
-	struct svip_host host = { .port = (uint16_t)atoi(port) };
-	const char *address;
+	const char *address = text_host(host);
 
-	snprintf(host.name, sizeof(host.name), "%s", name);
-	address = text_host(&host);
-	if (host.port != 0 && json_object_get(r->replicas, address) == NULL)
+	if (host->port != 0 && json_object_get(r->replicas, address) == NULL)
 		json_object_set_new(r->replicas, address,
-		    json_pack("{s:s, s:i}", "host", host.name, "port", host.port));
+		    json_pack("{s:s, s:i}", "host", host->name, "port", host->port));
 	return json_object_get(r->replicas, address);
 }
 
@@ -115,14 +113,11 @@ add_connected_replicas(struct restore *r, const redisReply *info)
 	json_object_foreach(r->replicas, address, replica)
 		json_object_del(replica, "confirms");
 	for (int i = 0; i < tune_info_number(info, "connected_slaves"); i++) {
-		const char *line = tune_info_text(info, text_of("slave%d", i));
+		struct replication_replica listed;
 
-		replica = add_replica(
-		    r, tune_replica_field(line, "ip"), tune_replica_field(line, "port"));
-
-		json_object_set_new(replica, "confirms",
-		    json_boolean(strcmp(tune_replica_field(line, "state"), "online") == 0 &&
-		                 atoll(tune_replica_field(line, "offset")) > 0));
+		if (replication_reply_replica(info, i, &listed))
+			json_object_set_new(add_replica(r, &listed.host), "confirms",
+			    json_boolean(listed.online && listed.offset > 0));
 	}
 }
 
@@ -137,9 +132,13 @@ add_known_replicas(struct restore *r, const struct svip_host *sentinel)
 	(void)tune_connect(&c, &r->target.set->sentinel_auth, sentinel);
 	list = conn_command(&c, "SENTINEL REPLICAS %s", r->target.instance->name);
 	is_listed = list != NULL && list->type == REDIS_REPLY_ARRAY;
-	for (size_t i = 0; is_listed && i < list->elements; i++)
-		(void)add_replica(
-		    r, conn_field(list->element[i], "ip"), conn_field(list->element[i], "port"));
+	for (size_t i = 0; is_listed && i < list->elements; i++) {
+		uint16_t port = (uint16_t)atoi(conn_field(list->element[i], "port"));
+		struct svip_host host;
+
+		if (svip_host_parse(conn_field(list->element[i], "ip"), port, &host))
+			(void)add_replica(r, &host);
+	}
 	freeReplyObject(list);
 	conn_close(&c);
 	return is_listed;

@@ -47,9 +47,4 @@ bool tune_shares_system(long long pid, const char *directory, const char *file);
 /* Returns the unit that runs this process or else, unless `file` is empty, that file; or NULL. */
 const json_t *tune_find_unit(json_t *units, pid_t, const char *file);
 
-/* ---- tune_replicas.c ---- */
-
-/* Returns a field of a line such as "ip=10.0.0.12,port=6379,state=online", or "". */
-const char *tune_replica_field(const char *line, const char *name);
-
 #endif

@@ -5,22 +5,11 @@
 #include "tune_in.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "util/text.h"
+#include "wire/replication_reply.h"
 
 enum { REPLICAS_NEEDED = 2 }; /* one must remain after any host has failed */
-
-const char *
-tune_replica_field(const char *line, const char *name)
-{
-	const char *label = text_of(",%s=", name), *at = strstr(text_of(",%s", line), label);
-
-	if (at == NULL)
-		return "";
-	at += strlen(label);
-	return text_of("%.*s", (int)strcspn(at, ","), at);
-}
 
 /* A replica on the master's host fails with it. One outside the nodes may not be meant to stay. */
 static bool
@@ -48,13 +37,11 @@ count_replica_hosts(const struct tune *t, const struct tune_server *s, const red
 	int n;
 
 	for (int i = 0; i < listed; i++) {
-		const char *line = tune_info_text(info, text_of("slave%d", i));
-		const char *host = tune_replica_field(line, "ip");
+		struct replication_replica r;
 
-		if (strcmp(tune_replica_field(line, "state"), "online") == 0 &&
-		    atoi(tune_replica_field(line, "lag")) <= max_lag_s &&
-		    is_on_other_node(t, s, host, master))
-			json_object_set_new(hosts, host, json_true());
+		if (replication_reply_replica(info, i, &r) && r.online && r.lag_s <= max_lag_s &&
+		    is_on_other_node(t, s, r.host.name, master))
+			json_object_set_new(hosts, r.host.name, json_true());
 	}
 	n = (int)json_object_size(hosts);
 	json_decref(hosts);
@@ -64,16 +51,12 @@ count_replica_hosts(const struct tune *t, const struct tune_server *s, const red
 static struct svip_host
 locate_master(struct tune_server *s)
 {
-	redisReply *info = conn_command(&s->conn, "INFO replication");
-	struct svip_host master = s->instance->redis;
+	redisReply *reply = conn_command(&s->conn, "INFO replication");
+	struct replication_info info;
+	bool is_replica = replication_reply_info(reply, &info) == REPLY_FINE && !info.master;
 
-	if (strcmp(tune_info_text(info, "role"), "slave") == 0) {
-		snprintf(
-		    master.name, sizeof(master.name), "%s", tune_info_text(info, "master_host"));
-		master.port = (uint16_t)tune_info_number(info, "master_port");
-	}
-	freeReplyObject(info);
-	return master;
+	freeReplyObject(reply);
+	return is_replica ? info.upstream : s->instance->redis;
 }
 
 /* Returns the master's reply to INFO, which the caller frees; or NULL, and sets *why. */
@@ -154,7 +137,7 @@ count_file(const struct tune *t, struct tune_server *s, const struct svip_host *
 struct tune_others
 tune_replicas_count_files(const struct tune *t, struct tune_server *s)
 {
-	struct svip_host master = locate_master(s), replica;
+	struct svip_host master = locate_master(s);
 	struct tune_others others = { 0 };
 	const char *why;
 	redisReply *info = ask_master(t, s, &master, &why);
@@ -163,12 +146,11 @@ tune_replicas_count_files(const struct tune *t, struct tune_server *s)
 	if (info != NULL)
 		count_file(t, s, &master, &others);
 	for (int i = 0; i < listed; i++) {
-		const char *line = tune_info_text(info, text_of("slave%d", i));
+		struct replication_replica r;
 
-		snprintf(replica.name, sizeof(replica.name), "%s", tune_replica_field(line, "ip"));
-		replica.port = (uint16_t)atoi(tune_replica_field(line, "port"));
-		if (is_on_other_node(t, s, replica.name, &master))
-			count_file(t, s, &replica, &others);
+		if (replication_reply_replica(info, i, &r) &&
+		    is_on_other_node(t, s, r.host.name, &master))
+			count_file(t, s, &r.host, &others);
 	}
 	freeReplyObject(info);
 	if (others.with_aof + others.without_aof < t->set->n_nodes - 1)

@@ -68,6 +68,22 @@ info_is_read(void **state)
 }
 
 static void
+a_single_replica_is_read_by_its_number(void **state)
+{
+	char text[] = "role:master\r\nslave0:ip=10.0.0.9,port=0,state=online,offset=0,lag=0\r\n"
+	              "slave1:ip=::2,port=6380,state=online,offset=7,lag=12\r\n";
+	const redisReply reply = { .type = REDIS_REPLY_STRING, .str = text, .len = strlen(text) };
+	struct replication_replica replica;
+
+	assert_false(replication_reply_replica(&reply, 0, &replica));
+	assert_false(replication_reply_replica(&reply, 2, &replica));
+	assert_false(replication_reply_replica(NULL, 1, &replica));
+	assert_true(replication_reply_replica(&reply, 1, &replica));
+	assert_int_equal(replica.host.port, 6380);
+	assert_int_equal(replica.lag_s, 12);
+}
+
+static void
 a_sentinel_tells_of_tilt_and_counts_replicas(void **state)
 {
 	static const struct {
@@ -835,6 +851,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(info_is_read),
+		cmocka_unit_test(a_single_replica_is_read_by_its_number),
 		cmocka_unit_test(a_sentinel_tells_of_tilt_and_counts_replicas),
 		cmocka_unit_test(only_valkeys_releases_since_the_fix_need_direct_hellos),
 		cmocka_unit_test(what_expires_on_valkey_9_2_is_no_change),
