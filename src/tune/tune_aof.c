@@ -234,13 +234,18 @@ may_turn_on(const struct aof *a)
 
 /* ---- turning it on ---- */
 
-/* Any failover saves the running value, even before the file is complete. This takes that back. */
+/*
+ * Any failover saves the running value, even before the file is complete. This takes that back.
+ * Returns NULL, or where "yes" stays. No line of redis.conf can override the command line.
+ */
 static const char *
 keep_unsaved(struct aof *a)
 {
 	if (read_saved_setting(a) != NULL || !a->is_saved || tune_start_has_files(&a->files))
 		return NULL;
-	return tune_save_setting(a->server, NAME, "no");
+	if (a->saved.is_argument)
+		return "The command line in its unit";
+	return tune_save_setting(a->server, NAME, "no") != NULL ? a->server->file : NULL;
 }
 
 /*
@@ -304,14 +309,17 @@ wait_for_file(struct aof *a, const char **why)
 static const char *
 turn_off(struct aof *a, const char *failure)
 {
+	const char *place;
+
 	/* An interrupted run may have completed the first file, and only a later one has failed. */
 	if (tune_start_has_files(&a->files))
 		return failure;
 	if (tune_server_set(a->server, NAME, "no") != NULL)
 		return text_of("%s. The setting is still on, without a complete file", failure);
-	if (keep_unsaved(a) != NULL)
-		return text_of("%s. %s has appendonly yes, so Redis would start empty", failure,
-		    a->server->file);
+	place = keep_unsaved(a);
+	if (place != NULL)
+		return text_of(
+		    "%s. %s has appendonly yes, so Redis would start empty", failure, place);
 	return failure;
 }
 

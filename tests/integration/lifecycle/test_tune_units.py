@@ -134,3 +134,16 @@ def test_the_options_in_a_units_variables_and_the_files_of_other_units_count(mak
     write(h3.path(f"{UNITS}/second.service"), f"{START} --port 6381 --dir /tmp --pidfile '' --replicaof no one\n")
     h3.sh("systemctl daemon-reload; systemctl start second")
     assert "second.service" in list_left(tune(h3))["crash-memcheck-enabled"]
+
+
+@pytest.mark.ci
+def test_a_file_that_the_units_command_line_turns_on_leaves_redis_conf_alone(make_cluster):
+    c, h1, h2, h3 = boot_hosts(make_cluster)
+    run_redis_in_unit(h2, "cache", f"{START} --appendonly yes\n")
+    eventually(lambda: "master_link_status:up" in call(c, "h2", "INFO", "replication"), c.describe, patience=60)
+    call(c, "h2", "CONFIG", "SET", "appendonly", "no")
+    h2.sh("rm -r /var/lib/redis/appendonlydir")
+    call(c, "h1", "MSET", *(word for i in range(20) for word in (i, i)))
+    call(c, "h2", "CONFIG", "SET", "rdb-key-save-delay", 50000)
+    assert "appendonly" in list_changed(tune(h2, "--yes --append-only"))
+    assert "appendonly no" not in h2.sh("cat /etc/redis/redis.conf")
