@@ -57,6 +57,27 @@ doubt_store_set(const char *name, const struct doubt_note *note)
 	file.dirty = true;
 }
 
+static bool
+is_configured(const struct settings *set, const char *name)
+{
+	for (int i = 0; i < set->n_instances; i++) {
+		if (strcmp(set->instance[i].name, name) == 0)
+			return true;
+	}
+	return false;
+}
+
+void
+doubt_store_prune(const struct settings *set)
+{
+	for (int i = n_entries - 1; i >= 0; i--) {
+		if (!is_configured(set, entry[i].name)) {
+			entry[i] = entry[--n_entries];
+			file.dirty = true;
+		}
+	}
+}
+
 static const char *
 format_list(size_t *len)
 {

@@ -15,6 +15,9 @@ struct doubt_note doubt_store_get(const char *name);
 /* Puts the note into the list in memory. One of the kind DOUBT_NONE removes the name. */
 void doubt_store_set(const char *name, const struct doubt_note *);
 
+/* Removes the notes about other masters, because nothing would ever end their doubts. */
+void doubt_store_prune(const struct settings *);
+
 enum store_sync_state doubt_store_sync(void);
 
 #endif

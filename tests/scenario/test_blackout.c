@@ -489,6 +489,18 @@ STORY(a_forced_handover_takes_the_copy_whose_note_has_got_furthest)
 	CHECK(master() == C && lost_writes() < TURN_WRITES / 10);
 }
 
+STORY(the_note_about_a_master_that_is_no_longer_configured_is_removed)
+{
+	start(.before = aof_everywhere);
+	stop_svipd(C);
+	expect(1000, "svipd.C exits");
+	replace_state_file(C, ".stale", text("%sremoved\n", state_file(C, ".stale")));
+	SAYS(state_file(C, ".stale"), "\nmymaster\nremoved\n");
+	start_svipd(C);
+	run(5000);
+	CHECK(state_file(C, ".stale") == NULL);
+}
+
 /* at: when C stops, within the interval at which a replica that is in step is read. */
 SWEEP_BY(a_stop_notes_the_offset_of_its_last_moment, 0, 2000, 1000)
 {
