@@ -184,17 +184,22 @@ is_survey_sufficient(const struct repair *r, const struct replication_info *mast
 	return !f->asking || now - r->began >= ATTEMPT_MS / 2;
 }
 
-/* Returns true if the latest INFOs show two servers in the roles that the repair assumes. */
+/* Returns true if the INFOs show a master and another server, and both have loaded their data. */
 static bool
-are_roles_confirmed(const struct repair *r, const struct replication_info *local,
-    const struct replication_info *master)
+may_follow(const struct replication_info *other, const struct replication_info *master)
 {
-	if (master == NULL || !master->master)
+	if (master == NULL || !master->master || master->loading || other->loading)
 		return false;
-	if (local->master != r->demotes || local->loading)
-		return false;
-	/* The run ids are equal if the "master" is the local Redis under another address. */
-	return strcmp(local->run_id, master->run_id) != 0;
+	/* The run ids are equal if the "master" is the same Redis under another address. */
+	return strcmp(other->run_id, master->run_id) != 0;
+}
+
+bool
+repoint_may_demote(const struct replication_info *former, const struct replication_info *master)
+{
+	/* Do not demote a Redis that has just been promoted in that master's place. */
+	return may_follow(former, master) && former->master &&
+	       strcmp(former->previous_id, master->id) != 0;
 }
 
 /* Returns true if the master may have lost in a restart what the replica still has. */
@@ -279,10 +284,8 @@ demote_if_safe(
 {
 	const struct context *d = context_get();
 	const struct svip_host *host = survey_master_host(instance);
-	/* Do not demote a Redis that has just been promoted in that master's place. */
-	bool is_successor = strcmp(local->previous_id, master->id) == 0;
 
-	if (is_successor || !may_act(instance))
+	if (!repoint_may_demote(local, master) || !may_act(instance))
 		return;
 	log_notice("%s: the local Redis has been replaced by %s: demoting it at offset %llu",
 	    d->slot[instance].name, text_host(host), (unsigned long long)local->offset);
@@ -347,10 +350,10 @@ on_local(int instance, svip_ms asked, const struct replication_info *local, enum
 
 	if (fault == REPLY_FINE)
 		note_upstream(instance);
-	if (fault == REPLY_FINE && is_named && are_roles_confirmed(r, local, master)) {
+	if (fault == REPLY_FINE && is_named) {
 		if (r->demotes)
 			demote_if_safe(instance, local, master);
-		else
+		else if (!local->master && may_follow(local, master))
 			repoint_if_safe(instance, local, master);
 	}
 	survey_end(instance, SURVEY_REPOINT);

@@ -12,6 +12,7 @@
 
 #include "cluster/master_view.h"
 #include "svip/types.h"
+#include "wire/replication_reply.h"
 
 struct repoint {
 	/* The last sample of the local Redis, and how it came to follow that master. */
@@ -34,6 +35,10 @@ struct repoint {
 
 /* Call it a few times a second. `replaced`: the local Redis is a master that must be demoted. */
 void repoint_check(const struct master_view *, bool replaced);
+
+/* Returns true if these INFOs allow the demotion of a former master. `master` may be NULL. */
+bool repoint_may_demote(
+    const struct replication_info *former, const struct replication_info *master);
 
 /* The local replica is not known to follow the master; and svipd would then repoint it. */
 bool repoint_is_unsure(int instance);

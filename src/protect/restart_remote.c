@@ -9,8 +9,10 @@
 #include "cluster/liveness.h"
 #include "cluster/master.h"
 #include "cluster/pause.h"
+#include "cluster/survey.h"
 #include "os/clock.h"
 #include "os/log.h"
+#include "repoint.h"
 #include "restart_in.h"
 #include "runtime/context.h"
 #include "runtime/permit.h"
@@ -20,7 +22,7 @@ enum {
 	READ_MS = 200,
 	/* A svipd that starts together with its Redis is heard within this time. It knows more. */
 	SVIPD_START_MS = 2000,
-	/* A demotion is followed by further commands on the same connection. */
+	/* The connection stays so long for the checks before a demotion, and for what follows it. */
 	DEMOTION_MS = 1000,
 };
 
@@ -71,23 +73,53 @@ renew_pause(struct restart_check *c, struct redis_server *redis, const struct ma
 	pause_remote(redis, c->instance, PROTECT_SHORT_MS);
 }
 
+/* The attempt ends with this INFO, because Sentinel demotes the former master in any case. */
+static void
+on_former_master(int instance, svip_ms asked, const struct replication_info *info,
+    enum reply_fault fault, const char *text)
+{
+	const struct replication_info *master = survey_master(instance, SURVEY_DEMOTE);
+	struct restart_check *c = restart_remote_of(instance);
+
+	if (fault == REPLY_FINE && repoint_may_demote(info, master) &&
+	    permit_allows(PERMIT_AUTOMATIC) &&
+	    svip_host_id(survey_master_host(instance)) == c->master &&
+	    remote_master(instance) != NULL) {
+		log_notice("%s: the restarted master has been replaced by %s: demoting it",
+		    slot_of(instance)->name, text_host(survey_master_host(instance)));
+		c->replaced = clock_ms();
+		(void)redis_server_demote(
+		    remote_master(instance), instance, survey_master_host(instance));
+	}
+	survey_end(instance, SURVEY_DEMOTE);
+}
+
+/* The former master is asked last, so that its INFO would show a promotion that has just come. */
+static void
+on_survey(int instance)
+{
+	struct restart_check *c = restart_remote_of(instance);
+
+	if (c->sampled == 0 && survey_master(instance, SURVEY_DEMOTE) != NULL &&
+	    remote_master(instance) != NULL &&
+	    redis_server_info(remote_master(instance), instance, INFO_ALL, on_former_master) == 0)
+		c->sampled = clock_ms();
+}
+
 /* Sentinel would take 10 s to demote the replaced master, whose clients would go on writing. */
 static void
 follow_master(struct restart_check *c, const struct master_view *m)
 {
-	struct remote_master *r = &master_of(c->instance)->remote;
-	bool must_demote = c->step == RESTART_STALE && remote_master(c->instance) != NULL;
+	bool must_demote = c->step == RESTART_STALE && remote_master(c->instance) != NULL &&
+	                   master_of(c->instance)->remote.may_demote;
 
 	if (!m->majority || m->id == c->master)
 		return;
 	restart_enter(c, RESTART_UNCHECKED);
+	survey_end(c->instance, SURVEY_DEMOTE);
 	*c = (struct restart_check){ .instance = c->instance, .remote = true, .master = m->id };
-	if (!must_demote || !r->may_demote || !permit_allows(PERMIT_AUTOMATIC))
-		return;
-	log_notice("%s: the restarted master has been replaced by %s: demoting it",
-	    slot_of(c->instance)->name, text_host(m->master));
-	c->demoted_at = m->now;
-	(void)redis_server_demote(remote_master(c->instance), c->instance, m->master);
+	if (must_demote && survey_begin(c->instance, SURVEY_DEMOTE, on_survey))
+		c->replaced = m->now;
 }
 
 void
@@ -99,8 +131,9 @@ restart_remote_watch(int instance, const struct svip_host *host)
 	struct redis_server *redis;
 
 	follow_master(c, &m);
-	if (c->demoted_at != 0 && m.now - c->demoted_at < DEMOTION_MS)
+	if (c->replaced != 0 && m.now - c->replaced < DEMOTION_MS)
 		return;
+	survey_end(instance, SURVEY_DEMOTE);
 
 	/* A check begins if the local Redis is in danger, and ends if the master's svipd runs. */
 	r->is_checked = guard_judge(instance) != GUARD_OFF &&
@@ -133,6 +166,7 @@ restart_remote_watch(int instance, const struct svip_host *host)
 void
 restart_remote_stop(int instance)
 {
+	survey_end(instance, SURVEY_DEMOTE);
 	master_of(instance)->remote.is_checked = false;
 	restart_remote_of(instance)->loading = false; /* a later check has not seen that load */
 	if (is_running(restart_remote_of(instance)))

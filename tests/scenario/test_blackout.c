@@ -89,6 +89,22 @@ STORY(replicas_that_a_lag_has_blocked_do_not_copy_a_master_that_returns_empty)
 	BETWEEN(lost_writes(), 2400, 2600);
 }
 
+/* at 1: B's Redis dies before the peers hear that it is the master. A must not be sent to it. */
+SWEEP_BY(a_peer_demotes_the_replaced_master_only_if_the_new_one_answers, 0, 1, 1)
+{
+	start(.before = prefer_c);
+	go_down_in_turn(shut_down, shut_down, shut_down);
+	boot_standbys();
+	run(60000);
+	boot_a_without_files_or_svipd();
+	expect(10000, "sentinel.? event: +promoted-slave");
+	if (at == 1)
+		crash_redis(B);
+	run(3000);
+	CHECK(master() == B);
+	CHECK((count("svipd.[BC] > redis.A: REPLICAOF 10.0.0.12 6379") > 0) == (at == 0));
+}
+
 /* B has only the dump of its first synchronisation. A's svipd starts around B's failover. */
 SWEEP_BY(the_masters_own_svipd_finishes_a_check_that_a_peer_has_begun, 2000, 3200, 200)
 {
