@@ -89,6 +89,19 @@ STORY(replicas_that_a_lag_has_blocked_do_not_copy_a_master_that_returns_empty)
 	BETWEEN(lost_writes(), 2400, 2600);
 }
 
+/* A's svipd has yet to look up the replicas. `at` shifts its boot against its timers and theirs. */
+SWEEP_BY(blocked_replicas_with_host_names_are_compared_with_a_master_that_returns, 0, 900, 100)
+{
+	start(.names = true);
+	go_down_in_turn(shut_down, shut_down, power_off);
+	boot_standbys();
+	run(50000 + at);
+	power_on(A, SNAPSHOT);
+	run(40000);
+	CHECK(healthy() && master() == B);
+	BETWEEN(lost_writes(), 0, 5);
+}
+
 /* at 1: B's Redis dies before the peers hear that it is the master. A must not be sent to it. */
 SWEEP_BY(a_peer_demotes_the_replaced_master_only_if_the_new_one_answers, 0, 1, 1)
 {
