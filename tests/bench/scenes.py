@@ -30,7 +30,10 @@ LEAD = 3                    # seconds for which the client writes between the pr
 STALL = 10                  # seconds for which the storage stalls
 SERVED = 20                 # ms between two acknowledgements up to which a client is served
 MEGABYTES = 1000            # in each Redis after fill_memory()
+NETWORK_DOWN = 15           # seconds for which the switch forwards nothing
 NO_MEMCHECK = "crash-memcheck-enabled no\n"
+# What `svipctl tune` changes in a redis.conf with the defaults of Redis 7.
+RECOMMENDED = NO_MEMCHECK + "min-replicas-to-write 1\nreplica-ignore-disk-write-errors yes\n"
 
 
 class Ordered:
@@ -209,6 +212,13 @@ def short_cut(c):
     c.heal()
 
 
+def stop_switch(c: Way) -> None:
+    """The links keep their carrier, as those of virtual machines do."""
+    c.cut(c.hosts, c.hosts)
+    time.sleep(NETWORK_DOWN)
+    c.heal()
+
+
 def cold_start(c):
     """The replicas lose power first, and are back first."""
     for name in ("h2", "h3"):
@@ -266,6 +276,7 @@ SCENES = {
     "restart-all": (restart_all, "Redis is restarted on all hosts at once", None, False),
     "away-empty": (power, "power is off for 40 s, replicas empty", lambda c: c.boot("h1"), False),
     "cut": (short_cut, "a cut of 5 s", None, False),
+    "network": (stop_switch, f"the whole network is down for {NETWORK_DOWN} s, recommended settings", None, False),
     "cold-start": (cold_start, "cold start, the master 10 s late", None, False),
     "reset": (reset, f"the master's host is reset, and loads for {RESET_LOAD} s", None, False),
     "power": (power, "power loss", None, True),
@@ -286,7 +297,7 @@ BEFORE = {"restart-behind": fall_behind, "restart-empty": rebuild, "away-empty":
           "reset": prepare_long_load, "restart-clean": add_slow_data, **dict.fromkeys(BIG, fill_memory)}
 AOF = ("restart-behind", "restart-empty", "away-empty", "cold-start")  # so that waiting for the master keeps all data
 OPTIONS = {"power-loading": {"redis": "min-replicas-to-write 1\n"}, "power-stall": {"slow_disk": True},
-           "segfault-untested": {"redis": NO_MEMCHECK}}  # of Way
+           "segfault-untested": {"redis": NO_MEMCHECK}, "network": {"redis": RECOMMENDED}}  # of Way
 ANNOUNCED = ("planned", "planned-saving", "reboot")  # svipd goes on serving until the moment suits Sentinel
 
 
