@@ -73,25 +73,35 @@ renew_pause(struct restart_check *c, struct redis_server *redis, const struct ma
 	pause_remote(redis, c->instance, PROTECT_SHORT_MS);
 }
 
+/* Returns true if the survey has asked the Redis that has replaced the checked master. */
+static bool
+has_surveyed_successor(const struct restart_check *c, const struct master_view *m)
+{
+	const struct svip_host *asked = survey_master_host(c->instance);
+
+	if (!m->majority || m->id != c->master)
+		return false;
+	/* The survey reaches the local Redis at its address in svipd.conf. */
+	return svip_host_same(asked, m->me ? &slot_of(c->instance)->conf->redis : m->master);
+}
+
 /* The attempt ends with this INFO, because Sentinel demotes the former master in any case. */
 static void
 on_former_master(int instance, svip_ms asked, const struct replication_info *info,
     enum reply_fault fault, const char *text)
 {
-	const struct replication_info *master = survey_master(instance, SURVEY_DEMOTE);
+	const struct master_view m = context_master(instance, clock_ms());
 	struct restart_check *c = restart_remote_of(instance);
+	bool is_safe = fault == REPLY_FINE && has_surveyed_successor(c, &m) &&
+	               repoint_may_demote(info, survey_master(instance, SURVEY_DEMOTE));
 
-	if (fault == REPLY_FINE && repoint_may_demote(info, master) &&
-	    permit_allows(PERMIT_AUTOMATIC) &&
-	    svip_host_id(survey_master_host(instance)) == c->master &&
-	    remote_master(instance) != NULL) {
-		log_notice("%s: the restarted master has been replaced by %s: demoting it",
-		    slot_of(instance)->name, text_host(survey_master_host(instance)));
-		c->replaced = clock_ms();
-		(void)redis_server_demote(
-		    remote_master(instance), instance, survey_master_host(instance));
-	}
 	survey_end(instance, SURVEY_DEMOTE);
+	if (!is_safe || !permit_allows(PERMIT_AUTOMATIC) || remote_master(instance) == NULL)
+		return;
+	log_notice("%s: the restarted master has been replaced by %s: demoting it",
+	    slot_of(instance)->name, text_host(m.master));
+	c->replaced = m.now;
+	(void)redis_server_demote(remote_master(instance), instance, m.master);
 }
 
 /* The former master is asked last, so that its INFO would show a promotion that has just come. */
@@ -118,7 +128,7 @@ follow_master(struct restart_check *c, const struct master_view *m)
 	restart_enter(c, RESTART_UNCHECKED);
 	survey_end(c->instance, SURVEY_DEMOTE);
 	*c = (struct restart_check){ .instance = c->instance, .remote = true, .master = m->id };
-	if (must_demote && survey_begin(c->instance, SURVEY_DEMOTE, on_survey))
+	if (must_demote)
 		c->replaced = m->now;
 }
 
@@ -131,8 +141,12 @@ restart_remote_watch(int instance, const struct svip_host *host)
 	struct redis_server *redis;
 
 	follow_master(c, &m);
-	if (c->replaced != 0 && m.now - c->replaced < DEMOTION_MS)
+	if (c->replaced != 0 && m.now - c->replaced < DEMOTION_MS) {
+		/* With many masters, a survey may have to wait for its turn. */
+		c->has_surveyed =
+		    c->has_surveyed || survey_begin(instance, SURVEY_DEMOTE, on_survey);
 		return;
+	}
 	survey_end(instance, SURVEY_DEMOTE);
 
 	/* A check begins if the local Redis is in danger, and ends if the master's svipd runs. */

@@ -118,6 +118,19 @@ SWEEP_BY(a_peer_demotes_the_replaced_master_only_if_the_new_one_answers, 0, 1, 1
 	CHECK((count("svipd.[BC] > redis.A: REPLICAOF 10.0.0.12 6379") > 0) == (at == 0));
 }
 
+/* B's node knows its Redis by another address than the Sentinels do. C's svipd cannot help. */
+STORY(the_new_masters_own_node_demotes_the_replaced_one_with_host_names)
+{
+	start(.names = true, .before = prefer_c);
+	go_down_in_turn(shut_down, shut_down, shut_down);
+	boot_standbys();
+	run(60000);
+	world->host[C].blackholes = 1 << A;
+	boot_a_without_files_or_svipd();
+	expect(10000, "redis.B becomes a master");
+	expect(3000, "svipd.B > redis.A: REPLICAOF b.test 6379");
+}
+
 /* B has only the dump of its first synchronisation. A's svipd starts around B's failover. */
 SWEEP_BY(the_masters_own_svipd_finishes_a_check_that_a_peer_has_begun, 2000, 3200, 200)
 {
