@@ -76,7 +76,7 @@ find_later_drop_in(const json_t *unit, const struct recommendation_unit *rule)
 static const char *
 check_setting_took_effect(const char *name, enum recommendation_unit_key key)
 {
-	json_t *units = units_read();
+	json_t *units = units_read_any(name);
 	const json_t *unit = json_object_get(units, name);
 	const char *why = NULL;
 
