@@ -22,7 +22,7 @@ enum {
 	READ_MS = 200,
 	/* A svipd that starts together with its Redis is heard within this time. It knows more. */
 	SVIPD_START_MS = 2000,
-	/* The connection stays so long for the checks before a demotion, and for what follows it. */
+	/* The connection stays so long for the checks before a demotion, and again after it. */
 	DEMOTION_MS = 1000,
 };
 
