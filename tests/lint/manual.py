@@ -172,9 +172,11 @@ def the_fields_and_steps_of_the_status_are_listed() -> Iterator[str]:
 
 def the_rates_and_exceptions_of_the_search_match_the_source() -> Iterator[str]:
     text, search = section("RULES.md", "The random search"), TOP / "tests/scenario/search"
-    rates = re.findall(r'\] = \{ "([a-z-]+)", (\d+) \}', read(search / "verdict.c"))
-    yield from differences("RULES.md: the table of rules", {f"{rule} at {n}" for rule, n in re.findall(r"^\| `([a-z-]+)` \| (\d+) \|", text, re.M)},
-                           {f"{rule} at {n}" for rule, n in rates})
+    rates = re.findall(r'\] = \{ "([a-z-]+)", (\d+), (\d+) \}', read(search / "verdict.c"))
+    in_source = ({f"{rule} at {n}" for rule, n, _ in rates}, {f"{rule} at {n}" for rule, _, n in rates if n != "0"})
+    for part, expected in zip(text.split("### Blackouts"), in_source):
+        listed = {f"{rule} at {n}" for rule, n in re.findall(r"^\| `([a-z-]+)` \| (\d+) \|", part, re.M)}
+        yield from differences("RULES.md: a table of rules", listed, expected)
     yield from differences("RULES.md: the table of exceptions", find(r"^\| `([a-z-]+)` \| `", text), find(r'"([a-z-]+)"', read(search / "exceptions.def")))
 
 

@@ -67,7 +67,8 @@ vip_link(int i)
 int
 vip_locals(struct svip_addr *out, int max)
 {
-	return svip_addr_parse(net_address(this_host), out);
+	(void)svip_addr_parse(net_address(this_host), &out[0]);
+	return world->announces ? 1 + svip_addr_parse(net_node_address(this_host), &out[1]) : 1;
 }
 
 int

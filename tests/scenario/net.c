@@ -39,6 +39,8 @@ queue_clear(struct queue *q)
 
 static const char *const addresses[HOSTS] = { "10.0.0.11", "10.0.0.12", "10.0.0.13", "10.0.0.14",
 	"10.0.0.15", "10.0.0.16" };
+static const char *const second_addresses[HOSTS] = { "10.0.0.111", "10.0.0.112", "10.0.0.113",
+	"10.0.0.114", "10.0.0.115", "10.0.0.116" };
 static const char *const names[HOSTS] = { "a.test", "b.test", "c.test", "d.test", "e.test",
 	"f.test" };
 
@@ -46,6 +48,12 @@ const char *
 net_address(int host)
 {
 	return addresses[host];
+}
+
+const char *
+net_node_address(int host)
+{
+	return world->announces ? second_addresses[host] : addresses[host];
 }
 
 const char *
@@ -58,7 +66,8 @@ int
 net_host(const char *text)
 {
 	for (int h = 0; h < HOSTS; h++) {
-		if (strcmp(text, addresses[h]) == 0 || strcmp(text, names[h]) == 0)
+		if (strcmp(text, addresses[h]) == 0 || strcmp(text, names[h]) == 0 ||
+		    strcmp(text, net_node_address(h)) == 0)
 			return h;
 	}
 	return NOBODY;

@@ -81,6 +81,7 @@ struct setup {
 	enum workload workload; /* of the first client */
 	bool names;             /* Sentinel and Redis announce host names */
 	bool sentinel_names;    /* with `names`: svipd.conf lists the Sentinels by name */
+	bool announces;         /* `nodes` has second addresses, and `announce` the first */
 	bool cold;              /* svipd is not started, and no time passes */
 	int seed;               /* another one shifts all periods against each other */
 	void (*before)(void);   /* changes the world before svipd starts */

@@ -321,7 +321,7 @@ fake_recvmmsg(struct mmsghdr *all, unsigned most)
 
 		memcpy(all[n].msg_hdr.msg_iov->iov_base, m->bytes, m->len);
 		all[n].msg_len = (unsigned)m->len;
-		svip_addr_parse(net_address(m->tag), &from);
+		svip_addr_parse(net_node_address(m->tag), &from);
 		svip_addr_to(&from, 0, all[n].msg_hdr.msg_name);
 		world_free(m);
 	}

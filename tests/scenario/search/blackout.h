@@ -22,6 +22,9 @@ enum layout {
 enum { THREE_HOST_ORDERS = 832 };
 enum { BLACKOUT_STEPS_MAX = 2 * HOSTS + 2 };
 
+/* The loss of the keys from before the run counts as so many writes. */
+enum { ALL_DATA = 100000 };
+
 enum blackout_action { LOSES_REDIS, LOSES_SVIPD, STOPS_SVIPD, SHUTS_DOWN, LOSES_POWER, BOOTS };
 
 struct blackout_step {
@@ -52,14 +55,16 @@ struct blackout {
 /* What a blackout has led to. The losses count the writes from before the hosts booted. */
 struct blackout_result {
 	int last_master;
-	unsigned noted; /* the survivors that have a note of their stop */
-	/* What each Redis lacked when it started; -1 if it did not, or only after the outage. */
-	int lacks[HOSTS];
+	unsigned noted;       /* the survivors that have a note of their stop */
+	int lacks[HOSTS];     /* what each Redis lacked when it started; -1 if it did not */
+	unsigned latecomers;  /* the survivors that booted after Sentinel had chosen another */
 	bool had_unblockable; /* when the last master was replaced, a Redis could not be blocked */
 	bool served_alone;    /* before the last master returned, or a person acted */
 	bool was_blocked;     /* a replica had priority 0 while the last master was away */
-	bool forced;          /* a person has accepted the loss */
-	int called_best;      /* by `status`, before that; or NOBODY */
+	enum { NO_HANG, HUNG_IN_LOAD, HUNG } promotion; /* a Sentinel has waited for one in vain */
+	bool forced;                                    /* a person has accepted the loss */
+	int called_best;                                /* by `status`, before that; or NOBODY */
+	bool was_misled;      /* the command that `status` has given that person was refused */
 	bool told_to_wait;    /* `status` has told that person to wait for a failover */
 	int server;           /* who serves the clients in the end; or NOBODY */
 	int outage_ms;        /* from the boot until then */

@@ -103,6 +103,8 @@ describe_variations(FILE *f, const struct schedule *s)
 	if (s->names)
 		fprintf(f, "#   Sentinel announces host names%s\n",
 		    s->sentinel_names ? ", and svipd.conf has them too" : "");
+	if (s->announces)
+		fputs("#   nodes has second addresses, and announce the first\n", f);
 	if (s->moves > 0)
 		fprintf(f, "#   earlier moves: %d, of which %d came after the snapshots\n",
 		    s->moves, s->moves_since_snapshot);

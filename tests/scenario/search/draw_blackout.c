@@ -154,4 +154,6 @@ draw_blackout(struct schedule *s, int seed, enum layout layout)
 	descent = layout == THREE_HOSTS ? count_descent(seed) : draw_descent(s, layout);
 	add_steps(&s->blackout, &descent);
 	draw_boots(s);
+	s->names = percent(15);
+	s->announces = percent(20);
 }

@@ -8,21 +8,24 @@
 #include "search.h"
 
 enum { STEP_MS = 20, WARM_UP_MS = 8000, STOP_TIMEOUT_MS = 100000 };
-/* The loss of the keys from before the run counts as so many writes. */
-enum { ALL_DATA = 100000 };
 /* From the end of the last master's load, or from a forced handover, until clients are served. */
 enum { RECOVERY_MS = 100000 };
 /* Sentinel's choice may rest on what a Redis has said so long before. */
 enum { CHOICE_AGE_MS = 4000 };
+/* A promotion takes about a second. One that takes so long only ends with failover-timeout. */
+enum { HUNG_MS = 20000 };
 
 static const struct schedule *schedule;
 static struct blackout_result *result;
 static bool with_svipd;
 static uint32_t last_write;    /* before the boot */
+static int64_t last_epoch;     /* before the boot */
 static int64_t unblockable_at; /* when a Redis that nobody could block last ran; 0: never */
 static struct {
 	bool is_stopping;
-	int64_t svipd_at; /* when its svipd is to start; 0: never */
+	int64_t svipd_at;  /* when its svipd is to start; 0: never */
+	int64_t ran_until; /* when its Redis last ran before the blackout */
+	int64_t loaded_at; /* when its Redis was last loading */
 } hosts[HOSTS];
 
 static bool
@@ -94,6 +97,18 @@ is_unblockable(int h)
 	return schedule->syncs_by_disk && !(result->noted & BIT(h));
 }
 
+/* Sentinel chooses a replica by an earlier reply, and a Redis that loads refuses the promotion. */
+static void
+observe_promotion(const struct fake_sentinel *s)
+{
+	if (!s->running || s->state != WAIT_PROMOTION || world_ms() - s->state_since < HUNG_MS ||
+	    result->promotion != NO_HANG || find_server() != NOBODY)
+		return;
+	result->promotion = !s->forced && hosts[s->promoted].loaded_at + STEP_MS >= s->state_since
+	                        ? HUNG_IN_LOAD
+	                        : HUNG;
+}
+
 static void
 observe_survivors(void)
 {
@@ -104,6 +119,9 @@ observe_survivors(void)
 		result->was_blocked |= world->redis[h].running && world->redis[h].priority == 0;
 		if (is_unblockable(h) && !is_replaced)
 			unblockable_at = world_ms();
+		if (world->redis[h].running && fake_redis_loading(&world->redis[h]))
+			hosts[h].loaded_at = world_ms();
+		observe_promotion(&world->sentinel[h]);
 	}
 	result->had_unblockable |=
 	    is_replaced && unblockable_at != 0 && world_ms() - unblockable_at < CHOICE_AGE_MS;
@@ -120,6 +138,8 @@ take_step(void)
 			hosts[h].svipd_at = 0;
 			start_svipd(h);
 		}
+		if (world->redis[h].running && result->last_master == NOBODY)
+			hosts[h].ran_until = world_ms();
 	}
 	run(STEP_MS);
 	if (result->last_master != NOBODY)
@@ -238,16 +258,19 @@ go_down(const struct blackout *b)
 static int
 find_last_master(void)
 {
-	const struct fake_sentinel *latest = NULL;
+	int named = NOBODY;
 
+	last_epoch = -1;
 	EACH_HOST(h)
 	{
 		const struct fake_sentinel *s = &world->sentinel[h];
 
-		if (has_sentinel(h) && (latest == NULL || s->config_epoch > latest->config_epoch))
-			latest = s;
+		if (has_sentinel(h) && s->config_epoch > last_epoch) {
+			last_epoch = s->config_epoch;
+			named = fake_sentinel_named(s);
+		}
 	}
-	return fake_sentinel_named(latest);
+	return named;
 }
 
 static void
@@ -259,6 +282,19 @@ boot_last_master(const struct blackout *b, int h)
 	if (is_empty)
 		wipe_disk(h);
 	boot(h, !is_empty ? 0 : b->fate == EMPTY_BEFORE_SVIPD ? b->svipd_late_ms : -1);
+}
+
+static bool
+has_sentinel_chosen(void)
+{
+	EACH_HOST(h)
+	{
+		const struct fake_sentinel *s = &world->sentinel[h];
+
+		if (s->running && (s->state >= WAIT_PROMOTION || s->config_epoch > last_epoch))
+			return true;
+	}
+	return false;
 }
 
 /* Boots every host that returns, each at its time. */
@@ -281,8 +317,10 @@ boot_all(const struct blackout *b)
 				boot_last_master(b, h);
 			else
 				boot(h, 0);
-			if (has_redis(schedule, h) && (is_last || find_server() == NOBODY))
+			if (has_redis(schedule, h))
 				result->lacks[h] = count_lack(h);
+			if (!is_last && has_sentinel_chosen())
+				result->latecomers |= BIT(h);
 		}
 	}
 }
@@ -302,20 +340,21 @@ find_longest_load_ms(void)
 }
 
 static int
-find_best_survivor(void)
+find_last_survivor(void)
 {
-	int best = NOBODY;
+	int last = NOBODY;
 
 	EACH_HOST(h)
 	{
 		if (result->lacks[h] != -1 &&
-		    (best == NOBODY || result->lacks[h] < result->lacks[best]))
-			best = h;
+		    (last == NOBODY || hosts[h].ran_until > hosts[last].ran_until))
+			last = h;
 	}
-	return best;
+	return last;
 }
 
-static void
+/* Returns true if `status` leaves the choice of a replica to the operator. */
+static bool
 read_status(int h)
 {
 	const char *said = svipctl_status(h);
@@ -323,21 +362,27 @@ read_status(int h)
 	result->told_to_wait = story_contains(said, "next: wait for the failover");
 	EACH_HOST(other)
 	{
-		if (story_contains(said, text("the best replica, on %s,", net_address(other))))
+		if (story_contains(said, text("the best replica, on %s,", net_node_address(other))))
 			result->called_best = other;
 	}
+	return story_contains(said, "--to HOST");
 }
 
-/* An operator who is asked to choose looks at the data, and so finds the best copy. */
+/* The operator does what svipctl says, and cannot see the data. To choose, "find who ran last". */
 static void
 accept_loss(int h)
 {
+	bool must_choose;
+
 	result->forced = true;
 	result->called_best = NOBODY;
-	read_status(h);
-	svipctl_handover(h, "force");
-	if (count("handover: failed*nothing shows which replica") > 0)
-		svipctl_handover(h, text("force to=%s", net_address(find_best_survivor())));
+	must_choose = read_status(h);
+	if (!must_choose) {
+		svipctl_handover(h, "force");
+		result->was_misled = count("handover: failed*nothing shows which replica") > 0;
+	}
+	if (must_choose || result->was_misled)
+		svipctl_handover(h, text("force to=%s", net_address(find_last_survivor())));
 }
 
 /* A Sentinel that has chosen a replica while that was loading waits for its failover-timeout. */
@@ -363,7 +408,7 @@ go_on_without_last_master(const struct blackout *b)
 
 	run_until(elapsed() + schedule->down_after_ms / 2);
 	if (world->host[h].running && find_server() == NOBODY)
-		read_status(h);
+		(void)read_status(h);
 	result->served_alone = is_served_within(b->return_ms + find_longest_load_ms() - elapsed());
 	if (result->served_alone || !with_svipd)
 		return;
@@ -394,7 +439,8 @@ build_cluster(const struct schedule *s)
 		no_sentinel |= has_sentinel(h) ? 0 : BIT(h);
 	}
 	start(.seed = s->seed, .hosts = s->hosts, .no_redis = no_redis, .no_svipd = no_redis,
-	    .no_sentinel = no_sentinel, .down_after_ms = s->down_after_ms, .before = prepare);
+	    .no_sentinel = no_sentinel, .down_after_ms = s->down_after_ms, .names = s->names,
+	    .announces = s->announces, .before = prepare);
 	if (s->bypass) {
 		struct client *c = add_client();
 

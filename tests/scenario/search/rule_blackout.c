@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The rules for a blackout. Clients may wait only while the last master is away. */
+/* The rules for a blackout. Clients may wait only for the last master, and no copy is lost. */
 #include "search.h"
 
 /* Sentinel chooses by chance among copies that it cannot rank, so a control run is repeated. */
@@ -11,16 +11,17 @@ count_tolerated_writes(const struct schedule *s)
 	return BOUND_MS / TICK_MS * (s->bypass ? 2 : 1);
 }
 
+/* Returns the host that has started with the most data. */
 static int
-find_least_lack(const struct blackout_result *r)
+find_best_copy(const struct blackout_result *r)
 {
-	int least = r->lost;
+	int best = r->server;
 
 	for (int h = 0; h < HOSTS; h++) {
-		if (r->lacks[h] != -1)
-			least = MIN(least, r->lacks[h]);
+		if (r->lacks[h] != -1 && r->lacks[h] < r->lacks[best])
+			best = h;
 	}
-	return least;
+	return best;
 }
 
 static bool
@@ -29,35 +30,28 @@ has_returned_with_files(const struct schedule *s)
 	return s->blackout.fate == RETURNS_IN_TIME || s->blackout.fate == RETURNS_LATE;
 }
 
-/* A master that returns in time may be back before the other copies, as with Sentinel alone. */
+/* No heartbeat has shown on which node that master runs, so nobody misses its svipd. */
 static bool
-has_returned_late_with_less(const struct schedule *s, const struct blackout_result *r)
+is_master_unattended(const struct schedule *s, const struct blackout_result *r)
 {
-	return s->blackout.fate != NEVER_RETURNS && s->blackout.fate != RETURNS_IN_TIME &&
-	       r->lacks[r->last_master] > find_least_lack(r) + count_tolerated_writes(s);
+	return s->announces && s->blackout.fate == EMPTY_WITHOUT_SVIPD &&
+	       master() == r->last_master;
 }
 
 static bool
-check_service(const struct blackout_result *r)
+check_service(const struct schedule *s, const struct blackout_result *r)
 {
+	if (r->promotion != NO_HANG)
+		verdict_broken(ENDS_WELL,
+		    r->promotion == HUNG_IN_LOAD ? PROMOTION_HUNG : NO_EXCEPTION,
+		    "the clients have waited for a promotion that did not come");
 	if (r->server == NOBODY)
-		verdict_broken(ENDS_WELL, NO_EXCEPTION, "nobody serves the clients in the end");
-	else if (r->forced && r->noted == 0)
+		verdict_broken(ENDS_WELL, is_master_unattended(s, r) ? NODE_UNKNOWN : NO_EXCEPTION,
+		    "nobody serves the clients in the end");
+	else if (r->forced && r->noted == 0 && r->promotion == NO_HANG)
 		verdict_broken(ENDS_WELL, r->was_blocked ? EARLIER_BLOCK : ELECTION_FAILED,
 		    "no survivor has a note, but the clients have waited for a person");
 	return r->server != NOBODY;
-}
-
-/* A note makes the clients wait for the last master. */
-static void
-check_wait(const struct schedule *s, const struct blackout_result *r)
-{
-	int its_lack = r->lacks[r->last_master];
-
-	if (r->noted != 0 && has_returned_with_files(s) && r->lost > its_lack)
-		verdict_broken(MOST_DATA, r->had_unblockable ? UNBLOCKABLE : NO_EXCEPTION,
-		    "%d writes are lost, but the last master has returned and lacked only %d",
-		    r->lost, its_lack);
 }
 
 /* Returns true if this host's Redis may have got further than svipd can learn from its note. */
@@ -78,37 +72,64 @@ has_outlived_note(const struct schedule *s, const struct blackout_result *r, int
 static bool
 is_choice_blind(const struct schedule *s, const struct blackout_result *r)
 {
-	int best = r->server;
+	int best = find_best_copy(r);
 
-	for (int h = 0; h < HOSTS; h++) {
-		if (r->lacks[h] != -1 && r->lacks[h] < r->lacks[best])
-			best = h;
-	}
 	if (s->disk[best] != AOF)
 		return false;
 	return has_outlived_note(s, r, best) || has_outlived_note(s, r, r->server);
 }
 
+/* For a survivor that Sentinel has promoted while the last master was away. */
+static enum exception
+excuse_sentinels_choice(const struct schedule *s, const struct blackout_result *r)
+{
+	if (r->latecomers & (BIT(find_best_copy(r)) | r->noted) && (r->noted & ~r->latecomers) == 0)
+		return BOOTED_LATE;
+	if (r->had_unblockable)
+		return UNBLOCKABLE;
+	if (r->noted == 0)
+		return r->lacks[r->server] == ALL_DATA ? EMPTY_PROMOTED : UNRECORDED;
+	return s->announces ? NODE_UNKNOWN : NO_EXCEPTION;
+}
+
 static enum exception
 excuse_loss(const struct schedule *s, const struct blackout_result *r)
 {
+	bool is_survivors_copy = r->server != r->last_master && r->lost == r->lacks[r->server];
+
 	if (r->served_alone)
-		return r->had_unblockable ? UNBLOCKABLE : NO_EXCEPTION;
-	if (r->server != r->last_master && r->lost == r->lacks[r->server] && is_choice_blind(s, r))
+		return excuse_sentinels_choice(s, r);
+	if (is_survivors_copy && is_choice_blind(s, r))
 		return COPY_UNRANKED;
+	if (is_survivors_copy && s->announces)
+		return NODE_UNKNOWN;
 	return s->syncs_by_disk ? COPIED_AT_ONCE : NO_EXCEPTION;
 }
 
-/* If svipd chooses in place of the last master, it must take the best copy. */
+/* A note makes the clients wait for the last master. */
 static void
-check_choice(const struct schedule *s, const struct blackout_result *r)
+check_wait(const struct schedule *s, const struct blackout_result *r)
 {
-	bool has_chosen = r->forced || (!r->served_alone && has_returned_late_with_less(s, r));
+	int its_lack = r->lacks[r->last_master];
 
-	if (has_chosen && r->lost > find_least_lack(r) + count_tolerated_writes(s))
+	if (r->noted != 0 && has_returned_with_files(s) && r->lost > its_lack)
+		verdict_broken(MOST_DATA,
+		    r->served_alone || r->had_unblockable ? excuse_sentinels_choice(s, r)
+		                                          : NO_EXCEPTION,
+		    "%d writes are lost, but the last master has returned and lacked only %d",
+		    r->lost, its_lack);
+}
+
+/* Whoever has chosen the master, it must have the data of the best copy that has returned. */
+static void
+check_data(const struct schedule *s, const struct blackout_result *r)
+{
+	int best = find_best_copy(r);
+
+	if (r->lost > r->lacks[best] + count_tolerated_writes(s))
 		verdict_broken(MOST_DATA, excuse_loss(s, r),
-		    "%d writes are lost, but the best copy lacked only %d", r->lost,
-		    find_least_lack(r));
+		    "%d writes are lost, but redis.%c lacked only %d", r->lost, 'A' + best,
+		    r->lacks[best]);
 }
 
 static void
@@ -117,6 +138,9 @@ check_advice(const struct blackout_result *r)
 	if (r->told_to_wait)
 		verdict_broken(TRUTH, NO_EXCEPTION,
 		    "status says to wait for the failover, although every replica has restarted");
+	if (r->was_misled)
+		verdict_broken(
+		    TRUTH, NO_EXCEPTION, "status advises a forced handover, which is refused");
 	if (r->forced && r->called_best != NOBODY && r->called_best != r->server)
 		verdict_broken(TRUTH, NO_EXCEPTION, "status calls %c the best, but %c is promoted",
 		    'A' + r->called_best, 'A' + r->server);
@@ -130,7 +154,7 @@ check_harm(const struct schedule *s, const struct blackout_result *r)
 	int excess = r->lost + r->lost_later - count_tolerated_writes(s), most = 0;
 	struct blackout_result alone;
 
-	if (!verdict_wanted(NO_HARM) || excess <= find_least_lack(r))
+	if (!verdict_wanted(NO_HARM) || excess <= r->lacks[find_best_copy(r)])
 		return;
 	control = *s;
 	for (control.shift = 0; control.shift < CONTROL_RUNS && most < excess; control.shift++) {
@@ -158,10 +182,10 @@ rule_blackout(const struct schedule *s)
 			world_record(
 			    "== redis.%c has started without %d writes", 'A' + h, r.lacks[h]);
 	}
-	if (!check_service(&r))
+	if (!check_service(s, &r))
 		return;
 	check_wait(s, &r);
-	check_choice(s, &r);
+	check_data(s, &r);
 	check_advice(&r);
 	check_harm(s, &r);
 }

@@ -135,8 +135,8 @@ struct schedule {
 	bool diskless, estimates_offset, forgets_offset, syncs_by_disk;
 	int down_after_ms, failover_timeout_ms;
 	int odd_sentinel,
-	    odd_down_after_ms;      /* that host's Sentinel has this timeout, unless it is 0 */
-	bool names, sentinel_names; /* as in struct setup */
+	    odd_down_after_ms; /* that host's Sentinel has this timeout, unless it is 0 */
+	bool names, sentinel_names, announces; /* as in struct setup */
 	/* Failovers before the run, and how many of them came after the last snapshots. */
 	int moves, moves_since_snapshot;
 	bool no_offset; /* those snapshots have no offset, as in Redis 6.2 */

@@ -21,20 +21,20 @@ static const unsigned exceptions_of[] = {
 };
 
 /*
- * With several faults, so many of RATE_RUNS were measured to break a rule. Only a change of the
- * search may raise a rate; see tests/RULES.md.
+ * So many of RATE_RUNS were measured to break a rule, with several faults and in the blackouts of
+ * the worst layout. Only a change of the search may raise a rate; see tests/RULES.md.
  */
 static const struct {
 	const char *name;
-	int rate;
+	int rate, blackout_rate;
 } rules[SEARCH_RULES] = {
-	[NEVER_TWO] = { "never-two", 0 },
-	[ENDS_WELL] = { "ends-well", 13 },
-	[MOST_DATA] = { "most-data", 2 },
-	[BOUND] = { "bound", 3 },
-	[TRUTH] = { "truth", 24 },
-	[PAUSED] = { "paused", 0 },
-	[NO_HARM] = { "no-harm", 45 },
+	[NEVER_TWO] = { "never-two", 0, 0 },
+	[ENDS_WELL] = { "ends-well", 13, 160 },
+	[MOST_DATA] = { "most-data", 2, 120 },
+	[BOUND] = { "bound", 3, 0 },
+	[TRUTH] = { "truth", 24, 40 },
+	[PAUSED] = { "paused", 0, 0 },
+	[NO_HARM] = { "no-harm", 45, 80 },
 };
 static const struct {
 	const char *name;
@@ -137,7 +137,8 @@ verdict_begin(const struct schedule *s)
 void
 verdict_broken(enum search_rule rule, enum exception exception, const char *fmt, ...)
 {
-	char *to = allowed & BIT(exception) ? findings->excused[exception] : findings->broken[rule];
+	bool is_excused = allowed & BIT(exception) && exceptions[exception].rules & BIT(rule);
+	char *to = is_excused ? findings->excused[exception] : findings->broken[rule];
 	va_list ap;
 
 	if (!verdict_wanted(rule) || *to != '\0')
@@ -246,6 +247,14 @@ limit(int rate)
 	return n + 2;
 }
 
+static int
+find_rule_limit(enum search_rule rule)
+{
+	if (level == ONE_FAULT || rule == NEVER_TWO)
+		return 0;
+	return limit(level == BLACKOUTS ? rules[rule].blackout_rate : rules[rule].rate);
+}
+
 static bool
 check_count(const char *kind, const char *name, unsigned its_rules, int n, int most)
 {
@@ -278,8 +287,8 @@ verdict_summary(void)
 
 	printf("# %d runs, of which %d broke a rule\n", totals->runs, totals->failures);
 	for (int r = 0; r < SEARCH_RULES; r++)
-		ok &= check_count("rule", rules[r].name, BIT(r), totals->broken[r],
-		    level != SEVERAL_FAULTS || r == NEVER_TWO ? 0 : limit(rules[r].rate));
+		ok &= check_count(
+		    "rule", rules[r].name, BIT(r), totals->broken[r], find_rule_limit(r));
 	for (int e = NO_EXCEPTION + 1; e < EXCEPTIONS; e++) {
 		if (exceptions_of[level] & BIT(e))
 			ok &= check_count("exception", exceptions[e].name, exceptions[e].rules,
