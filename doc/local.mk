@@ -43,6 +43,7 @@ dist_plots_DATA = \
 	%D%/bench/kill-saving.svg \
 	%D%/bench/kill.svg \
 	%D%/bench/manager-kill.svg \
+	%D%/bench/network.svg \
 	%D%/bench/partition-old.svg \
 	%D%/bench/partition.svg \
 	%D%/bench/planned-saving.svg \
