@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "probe/address_use.h"
+#include "svipctl/probe/address_use.h"
 
 enum { UNKNOWN = 3 };
 

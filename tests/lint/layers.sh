@@ -38,6 +38,7 @@ OWN='[a-z_]+\.h'
 
 # The libraries, from the lowest layer up. The directories in `features` share two of them: rules has their pure files, and node the others.
 daemon='util wire core os net redis fence vip conf mover rules status ipc diagnosis control node reconfig svipd'
+# svipctl has directories of its own, below src/svipctl. Each of them is a layer, too.
 layers="$daemon probe svipctl edits setup tune backup"
 # Those directories, from the lowest up. cluster/master.h and status/slot.h hold the state of every feature, so they must know every
 # feature's types. That is why this order is checked for calls, and not for includes.
@@ -65,13 +66,14 @@ pure=$(sed -n '/^librules_a_SOURCES/,/^$/s|.*%D%/\([^ ]*\).*|\1|p' "$src/local.m
 upward()
 {
 	includes . | sed 's|^\./||' | awk -F: -v src="$src" -v layers=" $layers " -v features=" $features " -v pure=" $pure" '
-	    function directory(file) { sub(/\/.*/, "", file); return file }
+	    function parent(file) { sub(/\/[^\/]*$/, "", file); return file }
+	    function directory(file) { file = parent(file); sub(/.*\//, "", file); return file }
 	    function level(file) {
 		if (index(pure, " " file " "))
 			return index(layers, " rules ")
 		return index(layers, index(features, " " directory(file) " ") ? " node " : " " directory(file) " ")
 	    }
-	    { header = $2 ~ /\// ? $2 : directory($1) "/" $2; }
+	    { header = $2 ~ /\// ? $2 : parent($1) "/" $2; }
 	    header ~ /^\.\./ || (level(header) > level($1) && (getline line <(src "/" header)) >= 0)'
 }
 
@@ -104,7 +106,7 @@ calls_upwards()
 }
 
 # shellcheck disable=SC2086 # a list
-verdict "every directory is a layer or a feature" "$(cd "$src" && for file in */*.c; do echo "${file%/*}"; done | sort -u |
+verdict "every directory is a layer or a feature" "$(cd "$src" && find . -name '*.c' | awk -F/ '{ print $(NF - 1) }' | sort -u |
     grep -vxF "$(printf '%s\n' $layers $features)")"
 verdict "a layer includes only those below it" "$(upward)"
 # shellcheck disable=SC2086 # a list
@@ -127,9 +129,9 @@ verdict "the main process uses only the entry point of the control process" \
     "$(includes $features reconfig svipd | grep -E ':(control|diagnosis)/' | grep -v ':control/process\.h$')"
 verdict "conf does not use Redis connections, fencing or addresses" "$(includes conf | grep -E ':(ev\.h|(redis|fence|vip)/)')"
 verdict "svipctl uses only util, wire, and what setup and tune need without a daemon" \
-    "$(includes probe svipctl edits setup tune backup | grep -E ":(ev\.h|($(echo "${daemon#util wire } $features" | tr ' ' '|'))/)" |
+    "$(includes svipctl | grep -E ":(ev\.h|($(echo "${daemon#util wire } $features" | tr ' ' '|'))/)" |
     grep -vE ':(net/tls|net/listen_probe|os/same_file|os/clock|os/sdnotify|conf/conf|cluster/recommendation)\.h$')"
-verdict "tune does not use setup" "$(includes tune | grep ':setup/'; uses tune | grep '^tune setup ')"
+verdict "tune does not use setup" "$(includes svipctl/tune | grep ':svipctl/setup/'; uses tune | grep '^tune setup ')"
 verdict "only core includes its own headers" "$(includes . | grep -E ':core/')"
 verdict "private headers (*_in.h) stay in their directory" "$(includes . | grep -E '/[a-z_]+_in\.h$')"
 verdict "the shared types include the C library and netinet/in.h only" \
@@ -140,10 +142,10 @@ verdict "OpenSSL is tls's" "$(only 'openssl/.*' 'net/tls\.c')"
 verdict "libseccomp is sandbox's" "$(only 'seccomp\.h' 'os/sandbox\.c')"
 verdict "libcap-ng is priv's" "$(only 'cap-ng\.h|sys/capability\.h' 'os/priv\.c')"
 verdict "hiredis is used as a codec, in wire and in the Redis connection, and by svipctl" \
-    "$(only '(hiredis/)?(hiredis|read|async|sds)\.h' '(wire/[a-z_]+|redis/(rconn|sentinel|redis_server)|svipctl/conn|setup/generate_in)\.[ch]' ;
+    "$(only '(hiredis/)?(hiredis|read|async|sds)\.h' '(wire/[a-z_]+|redis/(rconn|sentinel|redis_server)|svipctl/(conn|setup/generate_in))\.[ch]' ;
     only '(hiredis/)?(async|adapters/.*)\.h' '-')"
 verdict "libsodium is used for MACs, digests, keys and random numbers" \
-    "$(only 'sodium\.h' 'os/crypto\.c|redis/rkeep\.c|conf/[a-z_]+\.c|control/keys\.c|svipd/main\.c|wire/[a-z_]+\.c|(svipctl|setup|tune)/[a-z_]+\.c')"
+    "$(only 'sodium\.h' 'os/crypto\.c|redis/rkeep\.c|conf/[a-z_]+\.c|control/keys\.c|svipd/main\.c|wire/[a-z_]+\.c|svipctl/(setup/|tune/)?[a-z_]+\.c')"
 verdict "only clock.c reads a clock" \
     "$(cd "$src" && grep -rnE '\b(clock_gettime|gettimeofday|time|ev_now|ev_time)[[:space:]]*\(' . |
     grep -E '(clock_gettime|gettimeofday|[^a-z_.>]time|ev_time)[[:space:]]*\(' |
@@ -158,7 +160,7 @@ verdict "only discard.c gives the commands of diagnoses and readiness checks tha
 
 # A file that automake doesn't know is neither built, nor tested, nor shipped.
 verdict "every source and every unit test is listed in a local.mk" "$(cd "${srcdir:-.}" &&
-    for file in src/*/*.[ch] include/svip/*.h tests/unit/*.[ch]; do
+    for file in src/*/*.[ch] src/svipctl/*/*.[ch] include/svip/*.h tests/unit/*.[ch]; do
 	case $file in
 	tests/unit/test_*.c) name=${file%.c} ;;
 	*) name=$file ;;

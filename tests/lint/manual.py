@@ -39,7 +39,7 @@ def read(path: Path) -> str:
 
 
 def source(pattern: str) -> str:
-    return "".join(map(read, sorted(TOP.glob(f"src/*/{pattern}"))))
+    return "".join(map(read, sorted(TOP.glob(f"src/*/**/{pattern}"))))
 
 
 def find(pattern: str, text: str) -> set[str]:
@@ -112,7 +112,7 @@ def sections_that_are_cited_by_name_exist() -> Iterator[str]:
     gap = r"\s+(?:[*#]\s+)?"  # may lead to the next line of a comment
     citation = re.compile(rf'({"|".join(map(re.escape, PAGES))}),{gap}(?:\\?"([^"\\]+)\\?"|\.Dq (.+?)(?: [.,])?\n|'
                           r'([A-Z](?:[A-Z -]|\n(?!\n))+[A-Z])\b(?!\.md))')
-    others = (path for pattern in ("src/*/*.[ch]", "include/*/*.h", "etc/**/*") for path in sorted(TOP.glob(pattern)) if path.is_file())
+    others = (path for pattern in ("src/*/**/*.[ch]", "include/*/*.h", "etc/**/*") for path in sorted(TOP.glob(pattern)) if path.is_file())
     for path in (*PAGES.values(), *others):
         for cited in citation.finditer(read(path)):
             heading = re.sub(gap, " ", cited[2] or cited[3] or cited[4])
@@ -122,7 +122,7 @@ def sections_that_are_cited_by_name_exist() -> Iterator[str]:
 
 def procedures_that_advice_names_exist() -> Iterator[str]:
     """Covers a heading in quotes, followed by "in" and a page's name, in the strings of the source."""
-    for path in sorted(TOP.glob("src/*/*.[ch]")):
+    for path in sorted(TOP.glob("src/*/**/*.[ch]")):
         for cited in re.finditer(r'\\"([^"\\]+)\\" in (\w+\.md|\w[\w.]*\([58]\))', read(path)):
             if cited[2] not in PAGES or cited[1] not in headings(PAGES[cited[2]]):
                 yield f'{place(path, cited)}: {cited[2]} has no section "{cited[1]}"'
@@ -193,7 +193,7 @@ def each_alert_names_the_first_command_of_its_runbook_entry() -> Iterator[str]:
 
 def acl_rules_in_advice_are_quoted() -> Iterator[str]:
     """In a shell, an unquoted +config|get is a pipe, and grants all of CONFIG."""
-    for path in (PAGES["RUNBOOK.md"], *sorted(TOP.glob("src/*/*.[ch]"))):
+    for path in (PAGES["RUNBOOK.md"], *sorted(TOP.glob("src/*/**/*.[ch]"))):
         for rule in re.finditer(r"(?m)^(?!\s*/?\* ).*?(?<!')(\+[a-z]+\|[a-z-]+)(?![`a-z-])", read(path)):
             yield f"{place(path, rule)}: {rule[1]} lacks quotes"
 

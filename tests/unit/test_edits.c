@@ -11,8 +11,8 @@
 #include <sys/wait.h>
 #include <sys/xattr.h>
 
-#include "edits/edits_in.h"
 #include "leave_out.h"
+#include "svipctl/edits/edits_in.h"
 #include "util/text.h"
 
 #define RUNNING "requirepass old-secret\ntimeout 100\n"

@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "net/listen_probe.h"
-#include "probe/interfaces.h"
+#include "svipctl/probe/interfaces.h"
 #include "svipctl/redis_file.h"
 #include "util/text.h"
 

@@ -16,7 +16,7 @@
 
 #include <limits.h>
 
-#include "tune/tune.h"
+#include "svipctl/tune/tune.h"
 
 enum { MB = 1 << 20 };
 

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "probe/interfaces.h"
+#include "svipctl/probe/interfaces.h"
 #include "util/text.h"
 
 /* The connections are opened when they are first needed. */

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "probe/interfaces.h"
+#include "svipctl/probe/interfaces.h"
 #include "util/markup.h"
 #include "util/text.h"
 

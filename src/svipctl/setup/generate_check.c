@@ -16,7 +16,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "probe/interfaces.h"
+#include "svipctl/probe/interfaces.h"
 #include "util/charset.h"
 #include "util/host_address.h"
 #include "util/own_file.h"

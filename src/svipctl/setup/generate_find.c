@@ -9,7 +9,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "probe/interfaces.h"
+#include "svipctl/probe/interfaces.h"
 #include "util/text.h"
 #include "wire/replication_reply.h"
 

@@ -8,8 +8,8 @@
 #include <err.h>
 #include <string.h>
 
-#include "probe/address_use.h"
-#include "probe/interfaces.h"
+#include "svipctl/probe/address_use.h"
+#include "svipctl/probe/interfaces.h"
 #include "util/host_address.h"
 #include "util/text.h"
 
