@@ -223,6 +223,49 @@ a_rewrite_that_is_no_move_stands_and_ends_the_wait(void **state)
 	expect_file(RUNNING OF_B);
 }
 
+/* svipd's block is not saved until somebody rewrites the file, here the operator. */
+static void
+a_rewrite_of_the_operator_stands_whatever_its_priority(void **state)
+{
+	static const struct {
+		const char *loaded, *edited, *rewritten;
+	} cases[] = {
+		{ RUNNING OF_A, EDITED OF_A, RUNNING OF_A "replica-priority 0\n" },
+		{ RUNNING OF_A, EDITED OF_A, RUNNING OF_A "replica-priority 1\n" },
+		{ RUNNING OF_A, EDITED OF_A, RUNNING OF_A "replica-priority 200\n" },
+		{ RUNNING OF_A "replica-priority 0\n", EDITED OF_A "replica-priority 0\n",
+		    RUNNING OF_A "replica-priority 100\n" },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		rewrite(cases[i].loaded);
+		restart_keeper();
+		play(edit_in_place, cases[i].edited);
+		play(rewrite, cases[i].rewritten);
+		expect_file(cases[i].rewritten);
+	}
+}
+
+static void
+an_edit_is_kept_in_a_file_without_a_final_newline(void **state)
+{
+	static const struct {
+		const char *edited, *kept;
+	} cases[] = {
+		{ "timeout 100", "timeout 100\n" OF_B },
+		{ "timeout 100\n  ", "timeout 100\n  \n" OF_B },
+		{ "timeout 100\r\nreplicaof 10.0.0.11 6379", "timeout 100\r\n" OF_B },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		rewrite(RUNNING OF_A);
+		restart_keeper();
+		play(edit_in_place, cases[i].edited);
+		play(rewrite, RUNNING OF_B);
+		expect_file(cases[i].kept);
+	}
+}
+
 static void
 every_spelling_of_a_role_is_replaced_and_all_other_bytes_stay(void **state)
 {
@@ -494,8 +537,10 @@ main(void)
 		TEST(an_edit_of_any_kind_outlasts_several_moves),
 		TEST(nothing_is_written_or_logged_while_no_edit_waits),
 		TEST(a_rewrite_that_is_no_move_stands_and_ends_the_wait),
+		TEST(a_rewrite_of_the_operator_stands_whatever_its_priority),
 		TEST(every_spelling_of_a_role_is_replaced_and_all_other_bytes_stay),
 		TEST(a_file_that_is_cut_short_is_not_put_back),
+		TEST(an_edit_is_kept_in_a_file_without_a_final_newline),
 		TEST(a_file_that_is_still_being_written_is_not_put_back),
 		TEST(a_file_with_a_nul_is_not_put_back),
 		TEST(a_symbolic_link_is_left_to_redis),

@@ -13,7 +13,8 @@
  *
  * 1. An edit waits while the file differs from the text that it had at the start, or after the last
  *    rewrite that stood. The unit restarts with Redis, which then loads the edit.
- * 2. A rewrite records a move if it changes the role or the priority that Redis has saved before.
+ * 2. A rewrite records a move if it changes the role that Redis has saved before. So does one that
+ *    takes back svipd's temporary priority, which a move has saved while the edit waited.
  * 3. If a move replaces a waiting edit, that text is put back, with the new role and priority.
  * 4. Any other rewrite stands, because somebody wants the running settings saved.
  * 5. In doubt, the rewrite stands, too: a wrong role is worse than a lost edit.

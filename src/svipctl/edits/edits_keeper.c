@@ -20,6 +20,8 @@
 
 /* How often another change of the file may spoil the attempt to put an edit back. */
 enum { ATTEMPTS_MAX = 100 };
+/* A block has the priority 0, and steering has 1. */
+enum { TEMPORARY_PRIORITY_MAX = 1 };
 
 /* The file that is redis.conf at one moment. */
 struct version {
@@ -73,13 +75,27 @@ log_lost_edit(const struct edits_keeper *k, const char *why)
 
 /* ---- after a rewrite ---- */
 
+/*
+ * svipd rewrites the file only at the end of a block or of steering, to remove their priority. If
+ * that priority was there before the edit, it may be the operator's own, and so may the rewrite.
+ */
+static bool
+ends_temporary_priority(const struct edits_keeper *k, const struct edits_role *rewritten)
+{
+	struct edits_role loaded;
+
+	edits_text_find_role(k->loaded ?: "", &loaded);
+	return k->role.priority <= TEMPORARY_PRIORITY_MAX && k->role.priority != loaded.priority &&
+	       rewritten->priority > k->role.priority;
+}
+
 static bool
 is_move(const struct edits_keeper *k, const char *rewritten)
 {
 	struct edits_role role;
 
 	edits_text_find_role(rewritten, &role);
-	return strcmp(role.master, k->role.master) != 0 || role.priority != k->role.priority;
+	return strcmp(role.master, k->role.master) != 0 || ends_temporary_priority(k, &role);
 }
 
 /* Returns why the rewrite must stand although an edit waits, or NULL. */

@@ -116,21 +116,23 @@ count_settings(const char *text)
 	return n;
 }
 
-/* Returns true if `part` begins a line of the text, but is not all of any. */
-static bool
-is_part_of_line(const char *part, const char *text)
+/* How a piece of text occurs at the beginning of a line. */
+enum match { MATCH_NONE, MATCH_PART, MATCH_WHOLE };
+
+static enum match
+match_line(const char *part, const char *text)
 {
 	size_t length = strlen(part);
-	bool is_part = false;
+	enum match match = MATCH_NONE;
 
 	for (const char *line = text; *line != '\0'; line = skip_line(line)) {
 		if (strncmp(line, part, length) != 0)
 			continue;
 		if (strcspn(line + length, "\r\n") == 0)
-			return false;
-		is_part = true;
+			return MATCH_WHOLE;
+		match = MATCH_PART;
 	}
-	return is_part;
+	return match;
 }
 
 /* A file that ends after a whole line cannot be told from one whose last lines were deleted. */
@@ -139,12 +141,14 @@ edits_text_is_cut(const char *text, const char *earlier)
 {
 	const char *newline = strrchr(text, '\n');
 	const char *last = newline != NULL ? newline + 1 : text;
+	enum match match = match_line(last, earlier);
 
 	if (count_settings(text) == 0)
 		return true;
-	if (*last == '\0' || strlen(text) >= strlen(earlier))
+	if (last[strspn(last, " \t")] == '\0' || match == MATCH_WHOLE ||
+	    strlen(text) >= strlen(earlier))
 		return false;
-	return count_settings(text) < count_settings(earlier) || is_part_of_line(last, earlier);
+	return count_settings(text) < count_settings(earlier) || match == MATCH_PART;
 }
 
 /* Copies either the lines that a move changes, or all others. Returns the end of the copy. */
