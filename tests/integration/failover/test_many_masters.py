@@ -4,8 +4,8 @@ import re
 import signal
 
 import pytest
-from cluster import Instance
-from netns import eventually
+from cluster import SENTINEL_PORT, Instance
+from netns import eventually, within
 from preload import preload
 
 MASTERS = 30
@@ -70,3 +70,18 @@ def test_the_check_of_empty_masters_does_not_flood_them_with_reconnections(make_
         c.start_sentinel(node)
     for instance in c.instances:
         c.wait_holder("h1", instance=instance)
+
+
+def test_the_warning_of_a_missing_sentinel_does_not_wait_for_its_masters_turn(make_cluster):
+    """Each of the masters has its turn once a minute. The warning is about the one that has just had it."""
+    masters = [Instance(f"m{i}", 7000 + i, [f"10.77.0.{100 + i}"]) for i in range(4)]
+    c = make_cluster(instances=masters, probe=False)
+    c.end("h3", "sentinel")
+    with c.redis("h1", SENTINEL_PORT) as sentinel:
+        sentinel.call("SENTINEL", "RESET", "m1")
+
+    def is_missing():
+        return any(sentinel["missing"] for sentinel in c.status("h2")["sentinels"])
+    eventually(is_missing, "svipd notices", patience=70)
+    c.start_sentinel("h3")
+    within(35, lambda: not is_missing(), "the warning ends")
