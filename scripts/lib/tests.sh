@@ -14,10 +14,11 @@ unit_sums()
 	    END { print n["PASS:"] + n["XFAIL:"], n["FAIL:"] + n["XPASS:"] + n["ERROR:"], n["SKIP:"] + 0 }' test-suite.log
 }
 
-# The same of pytest's last lines, one for each of its processes.
+# The same of pytest's last line, or of the line that sums up several of its processes.
 integration_sums()
 {
-	awk '/[0-9]+ (passed|failed|skipped|errors?).* in [0-9.]+s/ {
+	awk '/^[0-9]+ passed, [0-9]+ failed, [0-9]+ skipped$/ { p = $1; f = $3; s = $5 }
+	    /[0-9]+ (passed|failed|skipped|errors?).* in [0-9.]+s/ {
 		n = split($0, w, /[ ,=]+/)
 		for (i = 2; i <= n; i++) {
 			if (w[i] ~ /^passed/) p += w[i - 1]

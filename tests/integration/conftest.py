@@ -15,7 +15,6 @@ minutes each). pytest.ini explains the marks.
 """
 
 import ctypes
-import hashlib
 import json
 import os
 import signal
@@ -27,6 +26,7 @@ import time
 from pathlib import Path
 
 import netns
+import parallel
 import pytest
 from _pytest.runner import runtestprotocol
 from cluster import Cluster, close_all, program, server_version
@@ -36,7 +36,6 @@ pytest.register_assert_rewrite("announcements", "certificates", "configs", "conn
                                "initscript", "nat", "restarts", "web")
 
 PR_SET_CHILD_SUBREAPER = 36
-PROGRESS_FD = 3  # opened by ./run
 TIERS = ("quick", "ci")
 
 _recorded = []
@@ -58,17 +57,19 @@ while True:
 
 
 def pytest_addoption(parser):
-    parser.addoption("--tier", choices=TIERS, help="only the tests with this mark, with fixed seeds")
+    parser.addoption("--tier", choices=(*TIERS, "release"),
+                     help="only the tests with this mark, with fixed seeds; release: those with neither mark, except long watches")
     parser.addoption("--queue", type=Path, help="for ./run: the directory in which parallel processes claim their tests")
-    parser.addoption("--alone", action="store_true", help="for ./run: no other process runs tests now")
+    parser.addoption("--results", type=Path, help="for ./run: the directory that gets their results")
+    parser.addoption("--worker", type=int, help="for ./run: the number of this process")
 
 
 def pytest_configure(config):
+    if config.option.queue:
+        config.pluginmanager.register(parallel.Worker(config.option.worker, config.option.queue, config.option.results))
     if config.option.tier:
         for name in ("SEED", "SVIP_SEED"):
             os.environ.setdefault(name, "1")
-    for sig in (signal.SIGTERM, signal.SIGHUP):
-        signal.signal(sig, lambda *_: pytest.exit("ended by a signal", 143))
 
 
 def case_of(item):
@@ -78,7 +79,8 @@ def case_of(item):
 
 def tier_of(item):
     """The first tier whose mark the test has. A mark with arguments applies only to the cases that it names."""
-    return next((tier for tier in TIERS for mark in item.iter_markers(tier) if not mark.args or case_of(item) in mark.args), None)
+    unmarked = None if item.get_closest_marker("watch") else "release"
+    return next((tier for tier in TIERS for mark in item.iter_markers(tier) if not mark.args or case_of(item) in mark.args), unmarked)
 
 
 def check_named_cases(items):
@@ -118,6 +120,12 @@ def pytest_collection_modifyitems(config, items):
 
 def pytest_sessionstart(session):
     global _stalls
+
+    def end(*_):
+        session.shouldstop = "ended by a signal"  # in case the test's cleanup replaces the exception with another
+        pytest.exit(session.shouldstop, 143)
+    for sig in (signal.SIGTERM, signal.SIGHUP):
+        signal.signal(sig, end)
     _stalls = tempfile.NamedTemporaryFile("r+")
     session.watch = subprocess.Popen([sys.executable, "-c", WATCH], stdout=_stalls)
 
@@ -134,53 +142,29 @@ def stalls(since):
     return [(begin, end) for begin, end in spans if end > since]
 
 
-def claim(item):
-    """Takes a test from the queue that all processes share. Returns False if another has taken it, or if it must run alone later."""
-    queue = item.config.option.queue
-    if item.get_closest_marker("alone") and not item.config.option.alone:
-        (queue / "alone").touch()
-        return False
-    try:
-        (queue / hashlib.sha256(item.nodeid.encode()).hexdigest()).mkdir()
-    except FileExistsError:
-        return False
-    return True
-
-
-def print_progress(item, reports):
-    with open(item.config.option.queue / "done", "ab") as done:
-        done.write(b".")
-        done.flush()
-        count = done.tell()
-    outcome = "FAILED" if any(r.failed for r in reports) else "skip" if any(r.skipped for r in reports) else "ok"
-    seconds = sum(r.duration for r in reports)
-    os.write(PROGRESS_FD, f"[{count:3}/{len(item.session.items)}] {outcome:6} {seconds:3.0f} s  {item.nodeid}\n".encode())
-
-
 def pytest_runtest_protocol(item, nextitem):
     """A test that failed while the machine itself stood still for a good part of a lease is run again, and says so.
 
-    Not when a checker found something: there must never be two holders, whatever the machine does.
+    Not when a checker found something: there must never be two holders, whatever the machine does. Nor in the tests of a release,
+    whose own load could be the cause.
     """
-    queue = item.config.option.queue
-    if queue and not claim(item):
-        return True
-    for again in range(3):
+    repeats = 0 if item.config.option.tier == "release" else 2
+    for again in range(repeats + 1):
         since = time.monotonic()
         item.problems = []
         item.ihook.pytest_runtest_logstart(nodeid=item.nodeid, location=item.location)
-        reports = runtestprotocol(item, nextitem=None if queue else nextitem, log=False)  # another process may take the next one
+        reports = runtestprotocol(item, nextitem=nextitem, log=False)
         stood = stalls(since)
-        if again < 2 and stood and not item.problems and any(r.failed for r in reports):
-            what = ", ".join(f"{end - begin:.2f} s" for begin, end in stood)
+        what = ", ".join(f"{end - begin:.2f} s" for begin, end in stood)
+        if again < repeats and stood and not item.problems and any(r.failed for r in reports):
             _again.append(f"{item.nodeid}: run again, for the machine stood still: {what}")
             _again.extend(str(r.longrepr).splitlines()[-1] for r in reports if r.failed)
             continue
         for report in reports:
+            if stood and report.failed:
+                report.sections.append(("the machine stood still", what))
             item.ihook.pytest_runtest_logreport(report=report)
         item.ihook.pytest_runtest_logfinish(nodeid=item.nodeid, location=item.location)
-        if queue:
-            print_progress(item, reports)
         return True
 
 

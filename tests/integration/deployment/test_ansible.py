@@ -16,7 +16,7 @@ from outages import FailoverWatch
 from playbooks import Ansible, needs_ansible
 from servers import built, debians, needs_systemd, write
 
-pytestmark = [pytest.mark.soak, pytest.mark.auto_failover_off, needs_systemd, needs_ansible]
+pytestmark = [pytest.mark.soak, pytest.mark.heavy, pytest.mark.auto_failover_off, needs_systemd, needs_ansible]
 
 VIP = "10.77.0.50"
 

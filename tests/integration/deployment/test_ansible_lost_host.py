@@ -12,7 +12,7 @@ from procedures import served
 from prose import unwrap_prose
 from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, built, debians, needs_systemd
 
-pytestmark = [pytest.mark.soak, pytest.mark.auto_failover_off, needs_systemd, needs_ansible]
+pytestmark = [pytest.mark.soak, pytest.mark.heavy, pytest.mark.auto_failover_off, needs_systemd, needs_ansible]
 
 PASSWORDS = f"sentinel auth-pass mymaster {REDIS_PASSWORD}\nrequirepass {SENTINEL_PASSWORD}\n"
 

@@ -24,7 +24,7 @@ BROKEN = "[Service]\nRestart=no\nExecStartPre=grep -q ^observe /etc/svipd/svipd.
 
 
 def with_hosts(test):
-    return pytest.mark.soak(needs_systemd(needs_ansible(test)))
+    return pytest.mark.soak(pytest.mark.heavy(needs_systemd(needs_ansible(test))))
 
 
 def pause(writer, since):

@@ -8,7 +8,7 @@ from cluster import REPO
 from netns import eventually
 from servers import built, debians, needs_systemd, recipes
 
-pytestmark = [pytest.mark.soak, pytest.mark.auto_failover_off, needs_systemd]
+pytestmark = [pytest.mark.soak, pytest.mark.heavy, pytest.mark.auto_failover_off, needs_systemd]
 
 # The hosts are containers themselves: they have no cgroup controllers, and cannot raise limits.
 NESTED = """[containers]

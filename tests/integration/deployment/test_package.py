@@ -14,7 +14,7 @@ from netns import eventually, now
 from readme_steps import at_a_terminal, follow_the_readme, here, package_for
 from servers import REDIS_PASSWORD, Bare, Protected, built, debians, needs_systemd, recipes, write
 
-pytestmark = [pytest.mark.soak, needs_systemd]
+pytestmark = [pytest.mark.soak, pytest.mark.heavy, needs_systemd]
 
 
 def reboot_in_turn(c, hosts, noted=()):

@@ -309,6 +309,7 @@ def test_min_replicas_to_write(cluster):
 
 
 @pytest.mark.soak
+@pytest.mark.watch
 def test_a_healthy_cluster_never_gets_a_readiness_warning(make_cluster):
     """Sentinel's and Redis' default timings, a writer, and a handover or a restart every 45 s. SVIP_SOAK_SECONDS sets the duration,
     and SEED repeats a run. Health must be OK, except in the 10 s after a step: then a stopped program may be reported as such."""
