@@ -69,7 +69,7 @@ def copy_files(source: Host, target: Host, command: Callable[[], object]) -> Non
 
 
 def start_new_svipd(source: Host, new: Host) -> None:
-    """Steps 6 and 7 of "Replace a host"."""
+    """Steps 5 and 6 of "Replace a host"."""
     variables = f"NEW={new.host.ip4}"
     copy_files(source, new, lambda: source.follows("Replace a host", 3, variables=variables))
     new.type("svipctl tune", own={"tune": "tune --yes"}, status="0|3")
@@ -77,7 +77,7 @@ def start_new_svipd(source: Host, new: Host) -> None:
 
 
 def check_new_member(new: Host) -> None:
-    """The command in step 9 of "Replace a host"."""
+    """The command in step 7 of "Replace a host"."""
     sentinel = "up" if new.name in new.c.sentinels else "-"
     new.follows("Replace a host", 5, says=rf"{new.host.ip4} - replica \S+ s {sentinel} \S+ yes")
 

@@ -69,6 +69,13 @@ def test_a_master_is_added_with_its_own_vip_and_password(make_cluster, product):
                 "svipctl wait-ready 300 && systemctl is-enabled $R-server@jobs", timeout=700)
     assert call_jobs(c, "GET", "job") == "1"
 
+    def read_pid():
+        return h2.sh("systemctl show -p MainPID $R-server@jobs")
+    before, variables = read_pid(), re.search("set `(UNIT=.*?)`", read_section("Upgrade Redis"))[1]
+    h2.stands_in("apt-get", "")
+    h2.follows("Upgrade Redis", password=JOBS_PASSWORD, variables=variables, own={"$R-cli": "$R-cli -p 6380"})
+    assert read_pid() != before and call_jobs(c, "GET", "job") == "1"
+
 
 class OpenHost(DefaultUserHost):
     """Its Sentinel has no password."""

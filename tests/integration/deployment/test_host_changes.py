@@ -120,16 +120,15 @@ def test_a_bare_machine_replaces_a_host_with_valkey(make_cluster):
     h3.switch_off()
     shutil.copy(package_for(new.base, c.dir), new.path("/root"))
     new.sh("apt-get update; apt-get install -y $R-server $R-sentinel ./svipd_*.deb", timeout=300)
-    forget_address(h1, c.address("h3"), sentinels=[])
     set_up_servers(h2, new, recognised)
     c.nodes[2] = c.sentinels[2] = "h4"
     apply_members(c, h2, "svipctl config apply new.conf --absent-ok 10.0.0.13 --absent-ok $NEW",
                   variables=f"NEW={c.address('h4')}")
     start_new_svipd(h2, new)
-    forget_address(h1, c.address("h3"), [h1, h2])
     assert new.sh("systemctl is-active svipd-edits@valkey-server") == "active\n"
     cure(new, notes(new))
     check_new_member(new)
+    forget_address(h1, c.address("h3"), [h1, h2, new])
     restart_cluster(c, [h1, h2, new])
     check_failover(c, [h1, h2, new], writer)
 
@@ -226,9 +225,9 @@ def test_the_address_of_the_masters_host_is_changed(make_cluster):
                   "svipctl config apply new.conf --absent-ok 10.0.0.13 --absent-ok $NEW",
                   own={"10.0.0.13": old}, variables=f"NEW={c.address('h1')}")
     start_new_svipd(replica, h1)
-    forget_address(master, old, [h2, h3, h1])
     cure(h1, notes(h1))
     check_new_member(h1)
+    forget_address(master, old, [h2, h3, h1])
     restart_cluster(c, [h1, h2, h3])
     check_failover(c, [h1, h2, h3], writer)
 

@@ -16,7 +16,7 @@ def read_awaited_words(heading):
 
 @pytest.mark.ci
 def test_status_prints_the_quoted_words_until_a_change_has_ended(make_cluster):
-    for heading in "Replace a host", "Remove a host", "Add a host", "Change the Sentinels":
+    for heading in "Replace a host at another address", "Remove a host", "Add a host", "Change the Sentinels":
         assert "until [the change has ended](#change-the-configuration)" in read_section(heading)
     awaited = read_awaited_words("Change the configuration")
     assert awaited, "the manual quotes nothing that status prints"

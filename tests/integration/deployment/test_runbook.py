@@ -13,13 +13,13 @@ from certificates import Authority
 from cluster import REPO, SENTINEL_PORT
 from netns import eventually
 from procedures import (CONF, SAFE, DefaultUserHost, Host, begin, fill, needs_hosts, on_hosts,
-                        password_steps, served, start_again, untyped, whole_again)
+                        password_steps, read_section, served, start_again, untyped, whole_again)
 from readme_steps import at_a_terminal, follow_the_readme, here, package_for
 from resp import pairs
-from runbook import (WITHOUT_PAUSE, WITHOUT_SAVE, Entry, append_zeros, copy_for_rescue,
+from runbook import (WITHOUT_PAUSE, WITHOUT_SAVE, Entry, Redis62Host, append_zeros, copy_for_rescue,
                      export_copy, read_copy, read_kept_keys, restore)
 from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, Bare, Protected, Server, recipes, write
-from upkeep import copy_files, reinstall
+from upkeep import copy_files, forget_address, reinstall, reset_sentinels
 
 
 @pytest.mark.ci
@@ -463,14 +463,15 @@ def test_replicas_that_have_rejected_commands_copy_the_data_again(make_cluster, 
     whole_again(c, (h1, h2, h3), ["rejected"])
 
 
-@on_hosts
-@pytest.mark.parametrize("address", ["old address", "new address"])
-def test_a_host_is_replaced_from_top_to_bottom(make_cluster, product, address):
-    c, h1, h2, h3 = begin(make_cluster, product, redis=SAFE, extra=["h4"])
+@needs_hosts
+@pytest.mark.parametrize("server, address", [("redis", "old address"), ("valkey", "old address"), ("6.2", "old address"),
+                                             ("redis", "new address"), ("valkey", "new address")])
+def test_a_host_is_replaced_from_top_to_bottom(make_cluster, server, address):
+    product, kind = ("redis", Redis62Host) if server == "6.2" else (server, Host)
+    c, h1, h2, h3 = begin(make_cluster, product, redis=SAFE, extra=["h4"], kind=kind)
     keys = fill(c, "h1", "before")
     h3.type("svipctl handover --all")
     h3.switch_off()
-    eventually(lambda: c.address("h3") not in h1.type("$R-cli ROLE"), "the master has dropped it", patience=90, every=5)
     new = h3
     if address == "new address":
         c.isolate("h4")  # until it has the files of a new machine
@@ -496,9 +497,12 @@ def test_a_host_is_replaced_from_top_to_bottom(make_cluster, product, address):
         eventually(lambda: not c.status("h2")["change"], "the change is complete", patience=60, every=0.5)
     copy_files(h2, new, lambda: h2.repeats("Replace a host", 3, variables=variables))
     new.repeats("Replace a host", 4)
-    for host in h1, h2:
-        host.follows("Reset the Sentinels")
     new.follows("Replace a host", 5, says=rf"{c.address(new.name)} - replica 0 s up \S+ yes")
+    if new is not h3:
+        forget_address(h1, c.address("h3"), [h1, h2, new])
+    elif server == "6.2":
+        assert c.views()["h1"]["sentinels"] == 4 and "With Redis 6.2,** also [reset" in read_section("Replace a host")
+        reset_sentinels([h1, h2])
     assert [(view["replicas"], view["sentinels"]) for view in c.views().values()] == [(2, 3)] * 3
     assert (served(c, *keys), c.epoch()) == ("h1", 0)
     whole_again(c, (h1, h2, new), keys)

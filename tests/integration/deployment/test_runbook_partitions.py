@@ -13,7 +13,7 @@ from cluster import SENTINEL_PORT
 from netns import eventually
 from procedures import SAFE, begin, fill, needs_hosts, on_hosts, served, whole_again
 from runbook import Entry, read_kept_keys
-from upkeep import (check_failover, check_new_member, copy_files, forget_address, reinstall,
+from upkeep import (check_failover, check_new_member, copy_files, reinstall,
                     start_new_svipd)
 
 PENDING = Entry("A failover is pending")
@@ -119,15 +119,12 @@ def test_a_silent_leader_is_lost_for_good(make_cluster):
     c.heal()
     PENDING.quote("[replace that host](OPERATE.md#replace-a-host)")
     writer = c.writer(rate=20)
-    forget_address(h2, c.address("h1"), sentinels=[])
     reinstall(h1)
     h1.switch_on()
     h1.follows("Replace a host")
     copy_files(h3, h1, lambda: h3.follows("Replace a host", 1, variables=f"NEW={h1.host.ip4}"))
     h1.follows("Replace a host", 2)
     start_new_svipd(h3, h1)
-    for host in h2, h3:
-        host.follows("Reset the Sentinels")
     check_new_member(h1)
     eventually(lambda: "may still move" not in h2.sh("svipctl status || :"), "the warning ends")
     assert served(c, *keys) == "h2"
