@@ -76,12 +76,15 @@ def test_hosts_in_different_subnets_are_reported_on_the_terminal(make_cluster, r
 def test_generate_and_check_advise_against_a_short_timeout(make_cluster):
     c = make_cluster(down_after=3000)
     advice = "SENTINEL SET mymaster down-after-milliseconds 10000"
-    netns.eventually(lambda: advice in c.svipctl("h1", "-j", "check", timeout=30).stdout, "check gives the advice", patience=30)
+
+    def is_noted():
+        return "is 3000 on" in c.svipctl("h1", "-j", "check", timeout=30).stdout
+    netns.eventually(is_noted, "check notes the timeout", patience=30)
     assert advice in generate(c, "h2", "--sentinel", SENTINEL)
     for node in c.sentinels:
         with c.redis(node, 26379) as r:
             r.call(*advice.split())
-    netns.eventually(lambda: advice not in c.svipctl("h1", "-j", "check", timeout=30).stdout, "check is content", patience=30)
+    netns.eventually(lambda: not is_noted(), "check is content", patience=30)
     assert advice not in generate(c, "h2", "--sentinel", SENTINEL)
 
 

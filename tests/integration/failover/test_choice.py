@@ -5,7 +5,8 @@ import signal
 import time
 
 import pytest
-from automatic import assert_nothing_lost, break_replication, call, info, make_automatic, moves_once, replaced_on_request, requests, stays, wait_demoted_by_svipd
+from automatic import (assert_nothing_lost, break_replication, call, info, make_automatic, mend_replication, moves_once, replaced_on_request,
+                       requests, stays, wait_demoted_by_svipd)
 from handovers import handover, refused
 from netns import eventually
 
@@ -54,6 +55,7 @@ def test_a_preferred_replica_that_is_behind_is_passed_over(auto):
     c.kill_redis("h1")
     assert moves_once(c, "h1", "redis-down") == "h3"
     assert_nothing_lost(c, writer, "h3", but=2)
+    mend_replication(c, "h2")  # It is blocked until it has caught up.
     priorities_return(c, h2=10)
 
 

@@ -69,6 +69,7 @@ class Stranger:
         netns.end_process(self.proc)
 
 
+@pytest.mark.alone  # The strangers give way to other tests, and would then cause no flood.
 def test_strangers_at_their_worst_neither_move_an_address_nor_keep_it_nor_keep_root_out(strangers):
     c = strangers
     eventually(lambda: "heartbeats: flood detected" in c.hosts["h2"].log(), "it is noticed")
