@@ -135,7 +135,8 @@ def test_new_sentinels_wait_for_the_new_addresses_that_wait_for_the_lock(make_cl
         assert c.svipctl(name, "reload").returncode == 0
     lock.take()
     time.sleep(0.1)
-    assert c.svipctl("h3", "reload").returncode == 0 and lock.held()
+    # The probe of the new address would outlast the lock.
+    assert c.svipctl("h3", "reload", "--allow-used-address").returncode == 0 and lock.held()
     lock.wait()
     eventually(lambda: all("is active" in c.hosts[name].log() for name in c.nodes), c.describe, patience=60)
     assert not [name for name in c.nodes if "the nodes disagree" in c.hosts[name].log()]
