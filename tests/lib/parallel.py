@@ -63,8 +63,11 @@ def measure_spare_share() -> float:
     return (spare - spare_before) / (all_ticks - all_before)
 
 
-def describe_failure(report: pytest.TestReport) -> str:
-    return "\n".join([report.longreprtext, *(f"---- {title} ----\n{text}" for title, text in report.sections)])
+def describe_failures(reports: list[pytest.TestReport]) -> list[str]:
+    """The errors, and then the output of all phases: booted hosts print their journals only when the test is torn down."""
+    errors = [report.longreprtext for report in reports if report.failed]
+    sections = dict(section for report in reports for section in report.sections)
+    return errors and errors + [f"---- {title} ----\n{text}" for title, text in sections.items()]
 
 
 class Worker:
@@ -111,7 +114,7 @@ class Worker:
         return None
 
     def store_result(self, item: pytest.Item) -> None:
-        failures = [describe_failure(report) for report in self.reports if report.failed]
+        failures = describe_failures(self.reports)
         outcome = "failed" if failures else "skipped" if any(report.skipped for report in self.reports) else "passed"
         reason = next((report.longrepr[2] for report in self.reports if isinstance(report.longrepr, tuple)), "")
         seconds = sum(report.duration for report in self.reports)
