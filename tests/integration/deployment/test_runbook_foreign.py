@@ -24,6 +24,8 @@ def start_staging(c, redis, with_sentinel=True, sentinel=""):
     c.start_redis("client")
     if with_sentinel:
         c.start_sentinel("client")
+    # svipd takes a younger master for restarted, and may then keep the replicas from copying it.
+    eventually(lambda: int(info(c, "client")["uptime_in_seconds"]) > 10, "staging has run for a while", every=1)
     eventually(lambda: call(c, "client", "REPLICAOF", c.all_vips()[0], 6379), "staging copies production")
 
 
