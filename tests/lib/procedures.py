@@ -14,7 +14,7 @@ from cluster import REPO, SENTINEL_PORT
 from machine import Machine
 from netns import eventually
 from prose import unwrap_prose
-from resp import pairs
+from resp import encode, pairs
 from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, UID, Protected, Server, needs_systemd, write
 
 PAGES = {name: unwrap_prose((REPO / "doc" / name).read_text())
@@ -218,9 +218,11 @@ SAFE = "appendonly yes\nappendfsync always\nmin-replicas-to-write 1\n"
 
 
 def fill(c, name, prefix):
+    """Sends all writes at once, so that they reach a master that was just cut off before svipd pauses it."""
     keys = [f"{prefix}{n}" for n in range(50)]
-    for key in keys:
-        call(c, name, "SET", key, "1")
+    with c.redis(name) as link:
+        link.sock.sendall(b"".join(encode("SET", key, "1") for key in keys))
+        assert [link.read() for _ in keys] == ["OK"] * len(keys)
     return keys
 
 

@@ -317,8 +317,8 @@ def test_a_redis_that_is_small_on_disk_is_copied_after_a_save_by_hand(make_clust
     call(c, "h1", "SET", "in-the-snapshot", "1")
     call(c, "h1", "SAVE")
     keys = {f"short{n}" for n in range(100_000)}
-    call(c, "h1", "EVAL", "for n = 0, ARGV[1] - 1 do redis.call('SET', 'short' .. n, n) end", 0,
-         len(keys))
+    for first in range(0, len(keys), 5000):  # A call must be answered within 2 s.
+        call(c, "h1", "EVAL", "for n = ARGV[1], ARGV[1] + 4999 do redis.call('SET', 'short' .. n, n) end", 0, first)
     leave_free(host, 2.5 * int(info(c, "h1")["used_memory"]))
     host.follows("Keep a copy of the data", says="needs .* free some space", status=1)
     assert read_kept_keys(host, keep_copy(host, own=WITHOUT_SAVE)) == {"in-the-snapshot"}
