@@ -5,7 +5,7 @@ import shutil
 from collections.abc import Callable, Sequence
 
 from cluster import Cluster
-from netns import eventually
+from netns import eventually, run
 from observer import Writer
 from procedures import CONF, DefaultUserHost, Host, served
 from servers import write
@@ -24,7 +24,9 @@ def write_packaged_files(host: Host) -> None:
 
 
 def reinstall(host: Host) -> None:
-    """Gives a host that is off the files of a new machine."""
+    """Gives a host that is off the files of a new machine. That has none of the old one's sockets, which could still send what
+    its Sentinel has said last."""
+    run(host.host.ns, "ss", "--kill", "--tcp", "--all")
     for directory in f"var/lib/{host.product}", f"etc/{host.product}", "etc/svipd":
         shutil.rmtree(host.root / directory)
     (host.root / "etc/svipd").mkdir()

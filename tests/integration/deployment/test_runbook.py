@@ -497,12 +497,13 @@ def test_a_host_is_replaced_from_top_to_bottom(make_cluster, server, address):
         eventually(lambda: not c.status("h2")["change"], "the change is complete", patience=60, every=0.5)
     copy_files(h2, new, lambda: h2.repeats("Replace a host", 3, variables=variables))
     new.repeats("Replace a host", 4)
+    if server == "6.2":
+        eventually(lambda: c.views()["h1"]["sentinels"] == 4, "the old Sentinel is still counted")
+        assert "6.2 and the old address,** now [reset" in read_section("Replace a host")
+        reset_sentinels([h1, h2])
     new.follows("Replace a host", 5, says=rf"{c.address(new.name)} - replica 0 s up \S+ yes")
     if new is not h3:
         forget_address(h1, c.address("h3"), [h1, h2, new])
-    elif server == "6.2":
-        assert c.views()["h1"]["sentinels"] == 4 and "With Redis 6.2,** also [reset" in read_section("Replace a host")
-        reset_sentinels([h1, h2])
     assert [(view["replicas"], view["sentinels"]) for view in c.views().values()] == [(2, 3)] * 3
     assert (served(c, *keys), c.epoch()) == ("h1", 0)
     whole_again(c, (h1, h2, new), keys)
