@@ -28,7 +28,7 @@ scenario_search = \
 	%D%/unlike.c \
 	%D%/verdict.c
 
-EXTRA_DIST += %D%/compare.sh
+EXTRA_DIST += %D%/blackouts.known %D%/blackouts.sh %D%/compare.sh
 dist_check_SCRIPTS += %D%/check.sh
 TESTS += %D%/check.sh
 %D%/check.log: tests/scenario/scenarios$(EXEEXT)
