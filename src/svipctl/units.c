@@ -168,6 +168,22 @@ units_runs_server(const json_t *unit, const char *file)
 	return strncmp(arguments, file, strlen(file)) == 0 && arguments[strlen(file)] == ' ';
 }
 
+/* The process tells more than the file, with which two units may run a Redis. */
+const json_t *
+units_find_server(json_t *units, pid_t pid, const char *file)
+{
+	const json_t *unit, *by_file = NULL;
+	const char *name;
+
+	json_object_foreach(units, name, unit) {
+		if (field_is(unit, "MainPID", text_of("%d", (int)pid)))
+			return unit;
+		if (by_file == NULL && file[0] != '\0' && units_runs_server(unit, file))
+			by_file = unit;
+	}
+	return by_file;
+}
+
 /* Copies the value of the last such option in the text, if it has one. */
 static bool
 copy_option(const char *text, const char *option, char value[PATH_MAX])

@@ -6,6 +6,7 @@
 #include <jansson.h>
 #include <limits.h>
 #include <stdbool.h>
+#include <sys/types.h>
 
 #include "cluster/recommendation.h"
 
@@ -64,6 +65,9 @@ bool units_are_ordered(const json_t *units, const char *first, const char *secon
  * a script or a container runtime starts is unknown.
  */
 bool units_runs_server(const json_t *unit, const char *file);
+
+/* Returns the unit that runs this process or else, unless `file` is empty, that file; or NULL. */
+const json_t *units_find_server(json_t *units, pid_t, const char *file);
 
 /* Returns the arguments of the unit's own program if that is such a server, and otherwise "". */
 const char *units_list_server_arguments(const json_t *unit);

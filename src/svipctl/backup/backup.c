@@ -55,7 +55,7 @@ await_offset(const struct target *t, long long wanted)
 	do {
 		struct target_info info = target_read_info(t, &t->instance->redis);
 
-		offset = tune_info_number(info.reply, "slave_repl_offset");
+		offset = server_info_number(info.reply, "slave_repl_offset");
 		freeReplyObject(info.reply);
 		if (offset >= wanted)
 			return NULL;
@@ -73,22 +73,22 @@ await_offset(const struct target *t, long long wanted)
 static const char *
 check_replica(const struct target *t, const redisReply *own)
 {
-	struct svip_host host = target_get_master(own);
+	struct svip_host host = server_info_master(own);
 	struct target_info master;
 	const char *why = NULL;
 
-	if (!target_info_is(own, "master_link_status", "up"))
+	if (!server_info_is(own, "master_link_status", "up"))
 		return text_of("its link to the master %s is down", text_host(&host));
 	master = target_read_info(t, &host);
 	if (master.failure == CONN_UNREACHABLE || master.failure == CONN_TIMED_OUT)
 		return text_of("its master %s does not answer (%s)", text_host(&host), master.why);
 	if (master.reply == NULL)
 		return NULL;
-	if (target_info_is(master.reply, "role", "slave") &&
-	    !target_info_is(master.reply, "master_link_status", "up"))
+	if (server_info_is(master.reply, "role", "slave") &&
+	    !server_info_is(master.reply, "master_link_status", "up"))
 		why = text_of("it copies %s, which has lost its own master", text_host(&host));
 	else
-		why = await_offset(t, tune_info_number(master.reply, "master_repl_offset"));
+		why = await_offset(t, server_info_number(master.reply, "master_repl_offset"));
 	freeReplyObject(master.reply);
 	return why;
 }
@@ -104,9 +104,9 @@ check_server(struct backup *b)
 		return text_of(
 		    "%s cannot be asked (%s): make sure that it runs, and that the login in svipd.conf has +info",
 		    t->name, info.why);
-	text_fit(b->server, sizeof(b->server), tune_info_text(info.reply, "executable"));
-	b->is_replica = target_info_is(info.reply, "role", "slave");
-	if (target_info_is(info.reply, "loading", "1"))
+	text_fit(b->server, sizeof(b->server), server_info_text(info.reply, "executable"));
+	b->is_replica = server_info_is(info.reply, "role", "slave");
+	if (server_info_is(info.reply, "loading", "1"))
 		why = text_of("%s is loading its data: try again when it has finished", t->name);
 	else if (!b->is_replica && target_find_master(t, &master) == MASTER_ELSEWHERE)
 		why = text_of(
@@ -135,7 +135,7 @@ choose_login(struct backup *b)
 	why = password_read_file(file, b->login.password);
 	if (why != NULL)
 		return text_of("%s: %s", markup_escape(file), why);
-	why = tune_connect(&c, &b->login, &t->instance->redis);
+	why = server_connect(&c, &b->login, &t->instance->redis);
 	conn_close(&c);
 	if (why == NULL)
 		return NULL;
@@ -333,7 +333,7 @@ backup_take(const struct given *g)
 	}
 	progress_clear();
 	if (why != NULL)
-		tune_report_failure(g, markup_plain(text_of("%s. No backup was saved.", why)));
+		command_report_failure(g, markup_plain(text_of("%s. No backup was saved.", why)));
 	else
 		report_success(&b);
 	explicit_bzero(&b.login, sizeof(b.login));

@@ -14,9 +14,12 @@
 #ifndef BACKUP_IN_H
 #define BACKUP_IN_H
 
+#include <jansson.h>
 #include <limits.h>
 
-#include "svipctl/tune/tune.h"
+#include "svipctl/shared/command.h"
+#include "svipctl/shared/local.h"
+#include "svipctl/shared/server.h"
 
 enum { MB = 1 << 20 };
 
@@ -62,9 +65,6 @@ struct target_info {
 
 /* Asks one of the master's servers, over a new connection and with svipd's login. */
 struct target_info target_read_info(const struct target *, const struct svip_host *);
-bool target_info_is(const redisReply *, const char *name, const char *value);
-/* Returns the master of a replica. */
-struct svip_host target_get_master(const redisReply *);
 long long target_count_keys(const redisReply *);
 
 /* Sends a command to the local svipd. The caller frees the answer. */

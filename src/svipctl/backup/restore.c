@@ -130,7 +130,7 @@ check_again(struct restore *r)
 	approved = r->layout;
 	why = check_backup_unchanged(r) ?: check_host(r);
 	if (why == NULL && (strcmp(approved.directory, r->layout.directory) != 0 ||
-	                       approved.user != r->layout.user))
+	                       approved.user.uid != r->layout.user.uid))
 		why = text_of(
 		    "the directory or the user of %s has changed meanwhile: run this command again",
 		    r->unit);
@@ -184,8 +184,8 @@ is_confirmed(const struct restore *r)
 	const struct target *t = &r->target;
 
 	return !t->given->dry_run &&
-	       (t->given->yes ||
-	           tune_ask(text_of("Overwrite the data of %s on all hosts?", t->instance->name)));
+	       (t->given->yes || command_ask(text_of(
+	                             "Overwrite the data of %s on all hosts?", t->instance->name)));
 }
 
 /* ---- the steps ---- */

@@ -10,7 +10,6 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/fsuid.h>
 #include <sys/inotify.h>
 #include <sys/ioctl.h>
 #include <sys/param.h>
@@ -22,24 +21,6 @@
 #include "util/text.h"
 
 enum { CHUNK = 16 * MB };
-
-/* ---- Redis' user could put links into the directory, so root must not act in it ---- */
-
-static void
-assume_user(const struct restore *r)
-{
-	(void)setfsgid(r->layout.group);
-	(void)setfsuid(r->layout.user);
-}
-
-/* Returns its argument, which is the result of what was done as that user. */
-static const char *
-resume_own_user(const char *why)
-{
-	(void)setfsuid(geteuid());
-	(void)setfsgid(getegid());
-	return why;
-}
 
 /* ---- names ---- */
 
@@ -189,8 +170,8 @@ restore_files_check(struct restore *r)
 
 	if (r->directory != -1)
 		close(r->directory);
-	assume_user(r);
-	why = resume_own_user(check_directory(r));
+	local_assume_user(&r->layout.user);
+	why = local_resume_own_user(check_directory(r));
 	if (why == NULL && r->old[0] == '\0')
 		choose_old_directory(r);
 	return why;
@@ -227,11 +208,12 @@ restore_files_copy(struct restore *r)
 	int copy;
 
 	restore_files_remove_copy(r);
-	assume_user(r);
+	local_assume_user(&r->layout.user);
 	copy = openat(r->directory, name_copy(r), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (copy == -1)
-		return resume_own_user(explain_error(r, name_copy(r), "created by Redis' user"));
-	(void)resume_own_user(NULL);
+		return local_resume_own_user(
+		    explain_error(r, name_copy(r), "created by Redis' user"));
+	(void)local_resume_own_user(NULL);
 	why = fill_copy(r, copy);
 	r->watch = inotify_init1(IN_CLOEXEC);
 	if (why == NULL &&
@@ -256,9 +238,9 @@ restore_files_were_read(const struct restore *r)
 static void
 remove_file(const struct restore *r, const char *name)
 {
-	assume_user(r);
+	local_assume_user(&r->layout.user);
 	(void)unlinkat(r->directory, name, 0);
-	(void)resume_own_user(NULL);
+	(void)local_resume_own_user(NULL);
 }
 
 void
@@ -369,13 +351,13 @@ restore_files_swap(struct restore *r)
 	struct move m = { r, .from = r->directory };
 	const char *why;
 
-	assume_user(r);
+	local_assume_user(&r->layout.user);
 	if (mkdirat(r->directory, r->old, 0700) == -1 || (m.to = open_old_directory(r)) == -1)
-		return resume_own_user(explain_error(r, r->old, "created"));
+		return local_resume_own_user(explain_error(r, r->old, "created"));
 	why = swap_files(&m);
 	r->n_old = m.count;
 	close_old_directory(r, m.to);
-	return resume_own_user(why);
+	return local_resume_own_user(why);
 }
 
 /* What Redis has made of the new file goes first, because it would mix with the old ones. */
@@ -405,7 +387,7 @@ restore_files_swap_back(struct restore *r)
 	const char *why;
 	int old;
 
-	assume_user(r);
+	local_assume_user(&r->layout.user);
 	old = open_old_directory(r);
 	why = old == -1 && r->n_old > 0 ? explain_error(r, r->old, "opened")
 	                                : swap_files_back(r, old);
@@ -413,7 +395,7 @@ restore_files_swap_back(struct restore *r)
 		close_old_directory(r, old);
 	if (why == NULL)
 		r->n_old = 0;
-	return resume_own_user(why);
+	return local_resume_own_user(why);
 }
 
 /* ---- the mark ---- */
@@ -432,8 +414,8 @@ restore_files_set_mark(const struct restore *r, bool present)
 	remove_file(r, name_mark(r));
 	if (!present)
 		return NULL;
-	assume_user(r);
+	local_assume_user(&r->layout.user);
 	is_made = mknodat(r->directory, name_mark(r), S_IFREG | 0600, 0) == 0;
 	(void)fsync(r->directory);
-	return resume_own_user(is_made ? NULL : explain_error(r, name_mark(r), "created"));
+	return local_resume_own_user(is_made ? NULL : explain_error(r, name_mark(r), "created"));
 }

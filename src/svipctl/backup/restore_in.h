@@ -25,8 +25,7 @@ struct restore_layout {
 	char directory[PATH_MAX];
 	char snapshot[PATH_MAX], aof[PATH_MAX], aof_directory[PATH_MAX];
 	bool has_aof;
-	uid_t user;
-	gid_t group;
+	struct local_user user;
 };
 
 struct restore {

@@ -35,12 +35,12 @@ check_load(struct restore *r, const redisReply *info)
 
 	if (why != NULL)
 		return why;
-	if (tune_info_number(info, "process_id") != atoll(restore_server_read_unit(r, "MainPID")))
+	if (server_info_number(info, "process_id") != atoll(restore_server_read_unit(r, "MainPID")))
 		return text_of("%s answers, but is not the process of %s", r->target.name, r->unit);
 	if (!restore_files_were_read(r))
 		return text_of(
 		    "%s has started without reading the backup: see its log", r->target.name);
-	text_fit(r->run_id, sizeof(r->run_id), tune_info_text(info, "run_id"));
+	text_fit(r->run_id, sizeof(r->run_id), server_info_text(info, "run_id"));
 	return NULL;
 }
 
@@ -61,13 +61,13 @@ restore_proof_await_load(struct restore *r, const char **why)
 
 	do {
 		struct target_info info = target_read_info(&r->target, &r->target.instance->redis);
-		bool is_loaded = target_info_is(info.reply, "loading", "0");
+		bool is_loaded = server_info_is(info.reply, "loading", "0");
 
 		*why = is_loaded ? check_load(r, info.reply) : NULL;
 		progress_show(info.reply == NULL
 		                  ? "starting Redis"
 		                  : text_of("loading the snapshot: %s",
-		                        tune_info_text(info.reply, "loading_loaded_perc")));
+		                        server_info_text(info.reply, "loading_loaded_perc")));
 		freeReplyObject(info.reply);
 		if (is_loaded)
 			return *why == NULL ? LOAD_DONE : LOAD_UNKNOWN;
@@ -112,7 +112,7 @@ add_connected_replicas(struct restore *r, const redisReply *info)
 
 	json_object_foreach(r->replicas, address, replica)
 		json_object_del(replica, "confirms");
-	for (int i = 0; i < tune_info_number(info, "connected_slaves"); i++) {
+	for (int i = 0; i < server_info_number(info, "connected_slaves"); i++) {
 		struct replication_replica listed;
 
 		if (replication_reply_replica(info, i, &listed))
@@ -129,7 +129,7 @@ add_known_replicas(struct restore *r, const struct svip_host *sentinel)
 	redisReply *list;
 	bool is_listed;
 
-	(void)tune_connect(&c, &r->target.set->sentinel_auth, sentinel);
+	(void)server_connect(&c, &r->target.set->sentinel_auth, sentinel);
 	list = conn_command(&c, "SENTINEL REPLICAS %s", r->target.instance->name);
 	is_listed = list != NULL && list->type == REDIS_REPLY_ARRAY;
 	for (size_t i = 0; is_listed && i < list->elements; i++) {
@@ -167,9 +167,9 @@ examine_replica(const struct restore *r, json_t *replica, const redisReply *mast
 	snprintf(host.name, sizeof(host.name), "%s", field_text(replica, "host", ""));
 	if (!has_copied) {
 		info = target_read_info(&r->target, &host);
-		has_copied = target_info_is(info.reply, "master_link_status", "up") &&
-		             target_info_is(info.reply, "master_replid",
-		                 tune_info_text(master, "master_replid"));
+		has_copied = server_info_is(info.reply, "master_link_status", "up") &&
+		             server_info_is(info.reply, "master_replid",
+		                 server_info_text(master, "master_replid"));
 	}
 	json_object_set_new(replica, "copied", json_boolean(has_copied));
 	json_object_set_new(replica, "is_down",
@@ -231,14 +231,14 @@ static const char *
 check_master(
     const struct restore *r, const redisReply *info, enum target_place where, const char *named)
 {
-	struct svip_host followed = target_get_master(info);
+	struct svip_host followed = server_info_master(info);
 
-	if (where == MASTER_ELSEWHERE || target_info_is(info, "role", "slave"))
+	if (where == MASTER_ELSEWHERE || server_info_is(info, "role", "slave"))
 		return text_of(
 		    "Sentinel has replaced the master during the restore, as it does if the restart takes longer than down-after-milliseconds. Now %s",
 		    restore_cluster_refuse_host(
 		        r, where == MASTER_ELSEWHERE ? named : text_host(&followed)));
-	if (info != NULL && !target_info_is(info, "run_id", r->run_id))
+	if (info != NULL && !server_info_is(info, "run_id", r->run_id))
 		return text_of(
 		    "%s has restarted since it has loaded the backup: see its log", r->target.name);
 	return NULL;
@@ -276,7 +276,7 @@ restore_proof_await_replicas(struct restore *r)
 			    info.reply != NULL
 			        ? find_obstacle(r, info.reply, where, &is_listed)
 			        : text_of("%s does not answer (%s)", r->target.name, info.why);
-		r->evicted_keys = tune_info_number(info.reply, "evicted_keys");
+		r->evicted_keys = server_info_number(info.reply, "evicted_keys");
 		freeReplyObject(info.reply);
 		if (why != NULL || is_proven)
 			return why;

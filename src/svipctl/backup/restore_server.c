@@ -113,10 +113,11 @@ static const char *
 find_running_unit(
     const struct restore *r, json_t *units, const redisReply *info, const json_t **found)
 {
-	long long pid = tune_info_number(info, "process_id");
+	long long pid = server_info_number(info, "process_id");
 	char file[PATH_MAX];
 
-	*found = tune_shares_system(pid, NULL, "") ? tune_find_unit(units, (pid_t)pid, "") : NULL;
+	*found =
+	    local_shares_system(pid, NULL, "") ? units_find_server(units, (pid_t)pid, "") : NULL;
 	if (field_is(*found, "LoadState", "masked"))
 		return text_of(
 		    "the unit of %s is masked, so it could not start again: «systemctl unmask %s»; " RESTORE_AGAIN,
@@ -145,8 +146,8 @@ read_owner(const json_t *unit, struct restore_layout *l)
 	if (pw == NULL)
 		return text_of("the user %s of %s is unknown: " BY_HAND, markup_escape(user),
 		    field_text(unit, "Id", "?"));
-	l->user = pw->pw_uid;
-	l->group = group != NULL ? group->gr_gid : pw->pw_gid;
+	l->user.uid = pw->pw_uid;
+	l->user.gid = group != NULL ? group->gr_gid : pw->pw_gid;
 	return NULL;
 }
 
@@ -218,7 +219,7 @@ connect_server(const struct restore *r, struct conn *c)
 {
 	const struct target *t = &r->target;
 
-	return tune_connect(c, set_redis_auth(t->set, t->instance), &t->instance->redis);
+	return server_connect(c, set_redis_auth(t->set, t->instance), &t->instance->redis);
 }
 
 /* Returns a setting from text_of(), or `otherwise` if Redis lacks it or does not say. */
@@ -229,7 +230,7 @@ read_running(const struct restore *r, const char *name, const char *otherwise)
 	struct conn c;
 
 	if (connect_server(r, &c) == NULL)
-		(void)tune_get_setting(&c, name, &value);
+		(void)server_get_setting(&c, name, &value);
 	conn_close(&c);
 	return value ?: otherwise;
 }
@@ -241,7 +242,7 @@ set_running(const struct restore *r, const char *name, const char *value)
 	const char *why = connect_server(r, &c);
 	redisReply *reply = conn_command(&c, "CONFIG SET %s %s", name, value);
 
-	why = why ?: tune_check_reply(&c, reply);
+	why = why ?: server_check_reply(&c, reply);
 	freeReplyObject(reply);
 	conn_close(&c);
 	if (why == NULL)
@@ -260,10 +261,10 @@ restore_server_compare_files(const struct restore *r, const redisReply *info)
 	const char *differs = NULL;
 
 	if (!is_same_file(
-	        text_of("/proc/%lld/cwd", tune_info_number(info, "process_id")), l->directory))
+	        text_of("/proc/%lld/cwd", server_info_number(info, "process_id")), l->directory))
 		differs = "dir";
-	if (target_info_is(info, "loading", "0") &&
-	    target_info_is(info, "aof_enabled", "1") != l->has_aof)
+	if (server_info_is(info, "loading", "0") &&
+	    server_info_is(info, "aof_enabled", "1") != l->has_aof)
 		differs = "appendonly";
 	for (size_t i = 0; i < sizeof(settings) / sizeof(settings[0]); i++) {
 		if (strcmp(read_running(r, settings[i][0], settings[i][1]), settings[i][1]) != 0)
@@ -279,19 +280,19 @@ restore_server_compare_files(const struct restore *r, const redisReply *info)
 static const char *
 inspect_running(struct restore *r, json_t *units, const redisReply *info)
 {
-	struct svip_host master = target_get_master(info);
+	struct svip_host master = server_info_master(info);
 	const json_t *unit;
 	const char *why;
 
-	if (target_info_is(info, "role", "slave"))
+	if (server_info_is(info, "role", "slave"))
 		return restore_cluster_refuse_host(r, text_host(&master));
 	why = find_running_unit(r, units, info, &unit) ?: read_unit(r, unit);
 	why = why ?: restore_server_compare_files(r, info);
 	if (why != NULL)
 		return why;
-	r->has_data = target_info_is(info, "loading", "0");
+	r->has_data = server_info_is(info, "loading", "0");
 	r->keys_before = target_count_keys(info);
-	r->memory = tune_info_number(info, "used_memory_dataset");
+	r->memory = server_info_number(info, "used_memory_dataset");
 	r->saves_at_stop = read_running(r, "save", r->saves_at_stop ? "yes" : "")[0] != '\0' &&
 	                   strstr(read_running(r, "shutdown-on-sigterm", ""), "nosave") == NULL;
 	return NULL;
@@ -351,8 +352,8 @@ await_rewrite(const struct restore *r)
 
 	do {
 		struct target_info info = target_read_info(&r->target, &r->target.instance->redis);
-		bool is_rewriting = target_info_is(info.reply, "aof_rewrite_in_progress", "1") ||
-		                    target_info_is(info.reply, "aof_rewrite_scheduled", "1");
+		bool is_rewriting = server_info_is(info.reply, "aof_rewrite_in_progress", "1") ||
+		                    server_info_is(info.reply, "aof_rewrite_scheduled", "1");
 
 		freeReplyObject(info.reply);
 		if (!is_rewriting)
@@ -403,7 +404,7 @@ refuses_to_stop(const struct restore *r)
 {
 	struct target_info info = target_read_info(&r->target, &r->target.instance->redis);
 	bool refuses =
-	    info.reply != NULL && tune_info_number(info.reply, "shutdown_in_milliseconds") <= 0;
+	    info.reply != NULL && server_info_number(info.reply, "shutdown_in_milliseconds") <= 0;
 
 	freeReplyObject(info.reply);
 	return refuses;

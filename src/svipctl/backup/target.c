@@ -20,14 +20,14 @@ choose_instance(struct target *t, const char *name)
 	const struct settings *set = t->set;
 	const char *names = "";
 
-	for (int i = 0; i < set->n_instances; i++) {
-		if (name != NULL ? strcmp(set->instance[i].name, name) == 0
-		                 : set->n_instances == 1) {
-			t->instance = &set->instance[i];
-			return NULL;
-		}
+	if (name != NULL)
+		t->instance = command_find_master(set, name);
+	else if (set->n_instances == 1)
+		t->instance = &set->instance[0];
+	if (t->instance != NULL)
+		return NULL;
+	for (int i = 0; i < set->n_instances; i++)
 		names = text_of("%s%s%s", names, i > 0 ? ", " : "", set->instance[i].name);
-	}
 	return text_of("%s has %s: put one of these names before the file: %s", set->file,
 	    name != NULL ? text_of("no vip \"%s\"", name) : "several masters", names);
 }
@@ -37,12 +37,14 @@ target_open(struct target *t, const struct given *g)
 {
 	const char *why;
 
-	*t = (struct target){ .given = g, .set = tune_load_settings(g), .file = g->arg[g->n - 1] };
+	*t = (struct target){
+		.given = g, .set = command_load_settings(g), .file = g->arg[g->n - 1]
+	};
 	if (t->set == NULL)
 		return false;
 	why = choose_instance(t, g->n > 1 ? g->arg[0] : NULL);
 	if (why != NULL) {
-		tune_report_failure(g, why);
+		command_report_failure(g, why);
 		settings_free(t->set);
 		return false;
 	}
@@ -69,11 +71,11 @@ target_read_info(const struct target *t, const struct svip_host *host)
 {
 	struct target_info info = { 0 };
 	struct conn c;
-	const char *why = tune_connect(&c, set_redis_auth(t->set, t->instance), host);
+	const char *why = server_connect(&c, set_redis_auth(t->set, t->instance), host);
 
 	if (why == NULL) {
 		info.reply = conn_command(&c, "INFO");
-		why = tune_check_reply(&c, info.reply);
+		why = server_check_reply(&c, info.reply);
 	}
 	info.failure = c.failure;
 	conn_close(&c);
@@ -83,25 +85,10 @@ target_read_info(const struct target *t, const struct svip_host *host)
 		info.reply = NULL;
 	} else if (host == &t->instance->redis) {
 		markup_set_server(
-		    target_info_is(info.reply, "valkey_version", "") ? MARKUP_REDIS : MARKUP_VALKEY,
+		    server_info_is(info.reply, "valkey_version", "") ? MARKUP_REDIS : MARKUP_VALKEY,
 		    MARKUP_LOCAL);
 	}
 	return info;
-}
-
-bool
-target_info_is(const redisReply *info, const char *name, const char *value)
-{
-	return strcmp(tune_info_text(info, name), value) == 0;
-}
-
-struct svip_host
-target_get_master(const redisReply *info)
-{
-	struct svip_host master = { .port = (uint16_t)tune_info_number(info, "master_port") };
-
-	snprintf(master.name, sizeof(master.name), "%s", tune_info_text(info, "master_host"));
-	return master;
 }
 
 /* Each database that has keys has a line such as "db0:keys=5,expires=0,avg_ttl=0". */

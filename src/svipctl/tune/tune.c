@@ -11,76 +11,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "conf/conf.h"
 #include "svipctl/client.h"
-#include "svipctl/field.h"
 #include "svipctl/units.h"
 #include "util/text.h"
-
-/* ---- the configuration ---- */
-
-void
-tune_report_failure(const struct given *g, const char *message)
-{
-	json_t *answer = json_pack("{s:i, s:b, s:s, s:s}", "schema", 1, "ok", false, "error",
-	    "failed", "message", markup_escape(message));
-
-	if (g->json)
-		client_print(answer);
-	else
-		warnx("%s", message);
-	json_decref(answer);
-}
-
-/* Returns the file that was given, or else that of the running svipd, or else the service's. */
-static const char *
-choose_file(const struct given *g)
-{
-	static char file[SET_PATH_MAX];
-	json_t *answer;
-
-	if (g->file != NULL)
-		return g->file;
-	answer = client_ask(g->socket, "check", 0, CLIENT_LIMIT_S);
-	snprintf(file, sizeof(file), "%s",
-	    field_text(answer, "config_file", SERVICE_DIRECTORY "/svipd.conf"));
-	json_decref(answer);
-	return file;
-}
-
-static bool
-has_master(const struct settings *set, const char *name)
-{
-	for (int i = 0; i < set->n_instances; i++) {
-		if (strcmp(set->instance[i].name, name) == 0)
-			return true;
-	}
-	return false;
-}
-
-struct settings *
-tune_load_settings(const struct given *g)
-{
-	static struct conf_report report;
-	const char *file = choose_file(g);
-	struct settings *set = host_load(file, NULL, &report);
-
-	if (set == NULL) {
-		conf_report_print(&report, stderr, stderr);
-		tune_report_failure(g,
-		    text_of("%s names the servers and their logins, but cannot be used: %s", file,
-		        report.denied ? "run this command as root"
-		                      : "correct it, or write it with svipctl setup"));
-	} else if (set->self == -1) {
-		tune_report_failure(g,
-		    text_of("%s: `nodes` has no address of this host: run this command on a node",
-		        file));
-	} else {
-		return set;
-	}
-	settings_free(set);
-	return NULL;
-}
 
 /* ---- one pass ---- */
 
@@ -185,23 +118,6 @@ free_pass(struct tune *t)
 
 /* ---- the operator ---- */
 
-bool
-tune_ask(const char *question)
-{
-	char answer[16] = "";
-
-	if (!isatty(STDIN_FILENO)) {
-		printf("There is no terminal to ask at, so add --yes.\n");
-		return false;
-	}
-	printf("%s [y/N] ", question);
-	fflush(stdout);
-	if (fgets(answer, sizeof(answer), stdin) == NULL)
-		putchar('\n');
-	answer[strcspn(answer, "\r\n")] = '\0';
-	return strcasecmp(answer, "y") == 0 || strcasecmp(answer, "yes") == 0;
-}
-
 static bool
 is_confirmed(const struct tune *plan)
 {
@@ -209,7 +125,7 @@ is_confirmed(const struct tune *plan)
 		return true;
 	if (isatty(STDIN_FILENO))
 		tune_print_left(plan);
-	return tune_ask(
+	return command_ask(
 	    text_of("Make these changes on %s?", text_addr(&plan->set->node[plan->set->self])));
 }
 
@@ -259,11 +175,11 @@ tune_host(const struct given *g)
 	if (g->cache && g->append_only)
 		errx(USAGE,
 		    "--cache leaves persistence alone, so it does not go with --append-only");
-	set = tune_load_settings(g);
+	set = command_load_settings(g);
 	if (set == NULL)
 		return FAILED;
-	if (g->n > 0 && !has_master(set, g->arg[0])) {
-		tune_report_failure(
+	if (g->n > 0 && command_find_master(set, g->arg[0]) == NULL) {
+		command_report_failure(
 		    g, text_of("%s has no vip \"%s\": name one of its masters, or none for all",
 		           set->file, g->arg[0]));
 		settings_free(set);

@@ -92,7 +92,7 @@ static const char *
 check_synchronised(const struct aof *a, const char **next)
 {
 	redisReply *info = conn_command(&a->server->conn, "INFO replication");
-	bool is_down = strcmp(tune_info_text(info, "master_link_status"), "down") == 0;
+	bool is_down = strcmp(server_info_text(info, "master_link_status"), "down") == 0;
 
 	freeReplyObject(info);
 	*next = "wait until it has; " TUNE_AGAIN;
@@ -139,7 +139,7 @@ check_no_old_file(const struct aof *a, const char **next)
 static const char *
 check_directory(const struct aof *a, const char *path, const char **next)
 {
-	int error = tune_server_try_making_file(a->server, path);
+	int error = local_try_making_file(a->server->pid, path);
 	struct stat st;
 
 	*next = "correct that; " TUNE_AGAIN;
@@ -172,8 +172,8 @@ static bool
 is_rewriting(const struct aof *a)
 {
 	redisReply *info = conn_command(&a->server->conn, "INFO persistence");
-	bool writes = tune_info_number(info, "aof_rewrite_in_progress") == 1 ||
-	              tune_info_number(info, "aof_rewrite_scheduled") == 1;
+	bool writes = server_info_number(info, "aof_rewrite_in_progress") == 1 ||
+	              server_info_number(info, "aof_rewrite_scheduled") == 1;
 
 	freeReplyObject(info);
 	return writes;
@@ -262,7 +262,7 @@ ask_for_progress(const struct aof *a, const char **why)
 
 		*why = tune_server_reconnect(a->tune, a->server);
 		info = conn_command(c, "INFO persistence");
-		*why = *why ?: tune_check_reply(c, info);
+		*why = *why ?: server_check_reply(c, info);
 		if (*why == NULL)
 			return info;
 		freeReplyObject(info);
@@ -278,10 +278,10 @@ static enum progress
 read_progress(const struct aof *a, const char **why)
 {
 	redisReply *info = ask_for_progress(a, why);
-	bool writes = tune_info_number(info, "aof_rewrite_in_progress") != 0;
-	bool is_scheduled = tune_info_number(info, "aof_rewrite_scheduled") != 0;
-	bool is_on = tune_info_number(info, "aof_enabled") == 1;
-	bool failed = strcmp(tune_info_text(info, "aof_last_bgrewrite_status"), "ok") != 0;
+	bool writes = server_info_number(info, "aof_rewrite_in_progress") != 0;
+	bool is_scheduled = server_info_number(info, "aof_rewrite_scheduled") != 0;
+	bool is_on = server_info_number(info, "aof_enabled") == 1;
+	bool failed = strcmp(server_info_text(info, "aof_last_bgrewrite_status"), "ok") != 0;
 
 	freeReplyObject(info);
 	if (*why != NULL)

@@ -173,7 +173,7 @@ allow_nonlocal_bind(struct tune *t, int family)
 	snprintf(path, sizeof(path), "/proc/sys/net/ipv%d/ip_nonlocal_bind", family);
 	snprintf(file, sizeof(file), "/etc/sysctl.d/90-redis-vip-ipv%d.conf", family);
 	snprintf(line, sizeof(line), "%s = 1", name);
-	if (tune_file_read_number(path, "") != 1) {
+	if (lines_read_number(path, "") != 1) {
 		why = tune_file_check_writing(path);
 		if (tune_begin(t, &change) && why == NULL)
 			why = write_sysctl(path);

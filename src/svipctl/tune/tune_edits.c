@@ -34,17 +34,17 @@ describe_keeper(struct keeper *k, const struct tune_server *s)
 {
 	char copy[SET_PATH_MAX];
 	const char *directory = dirname(strcpy(copy, s->file));
-	long long user, group;
+	struct local_user user;
 
 	snprintf(k->unit, sizeof(k->unit), "%s", units_name_keeper(s->unit));
 	snprintf(k->path, sizeof(k->path), "/etc/systemd/system/%s.d/svipd-tune.conf", k->unit);
-	if (!tune_server_find_user(s, &user, &group))
+	if (!local_find_user(s->pid, &user))
 		return "Redis' process has ended";
 	if (!has_plain_name(s->file))
 		return text_of("the name %s has a quote, a backslash or a percent sign", s->file);
 	snprintf(k->lines, sizeof(k->lines),
-	    "[Unit]\nRequiresMountsFor=\"%s\"\n[Service]\nUser=%lld\nGroup=%lld\nEnvironment=\"REDIS_CONF=%s\"\nReadWritePaths=\"%s\"",
-	    directory, user, group, s->file, directory);
+	    "[Unit]\nRequiresMountsFor=\"%s\"\n[Service]\nUser=%u\nGroup=%u\nEnvironment=\"REDIS_CONF=%s\"\nReadWritePaths=\"%s\"",
+	    directory, (unsigned)user.uid, (unsigned)user.gid, s->file, directory);
 	return NULL;
 }
 
@@ -54,7 +54,7 @@ has_drop_in(const struct keeper *k)
 	char copy[sizeof(k->lines)], *rest = strcpy(copy, k->lines);
 
 	for (const char *line; (line = strsep(&rest, "\n")) != NULL;) {
-		if (!tune_file_has_line(k->path, line))
+		if (!lines_contain(k->path, line))
 			return false;
 	}
 	return true;

@@ -1,57 +1,19 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Reads single lines of files, and appends to files. Must never replace a file or remove a line, so
- * that the owner, the mode and all that others have written stay as they are.
+ * Appends to files. Must never replace a file or remove a line, so that the owner, the mode and all
+ * that others have written stay as they are.
  */
 #include "tune_in.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "util/text.h"
-
-const char *
-tune_file_find_line(const char *path, const char *begin)
-{
-	FILE *file = fopen(path, "re");
-	const char *rest = NULL;
-	char *line = NULL;
-	size_t size = 0;
-
-	if (file == NULL)
-		return NULL;
-	while (rest == NULL && getline(&line, &size, file) != -1) {
-		if (strncmp(line, begin, strlen(begin)) == 0)
-			rest = text_of("%s", line + strlen(begin));
-	}
-	free(line);
-	fclose(file);
-	return rest;
-}
-
-bool
-tune_file_has_line(const char *path, const char *line)
-{
-	const char *rest = tune_file_find_line(path, line);
-
-	return rest != NULL && rest[strspn(rest, " \t\r\n")] == '\0';
-}
-
-long long
-tune_file_read_number(const char *path, const char *label)
-{
-	const char *rest = tune_file_find_line(path, label) ?: "";
-
-	rest += strspn(rest, " \t");
-	return isdigit((unsigned char)*rest) ? strtoll(rest, NULL, 10) : -1;
-}
 
 const char *
 tune_file_check_writing(const char *path)
@@ -122,7 +84,7 @@ tune_file_ensure_line(struct tune *t, const struct tune_change *change, const ch
 {
 	const char *why;
 
-	if (tune_file_has_line(change->where, line))
+	if (lines_contain(change->where, line))
 		return true;
 	why = tune_file_check_writing(change->where);
 	if (tune_begin(t, change) && why == NULL)

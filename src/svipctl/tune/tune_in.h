@@ -32,10 +32,11 @@
 #include <sys/types.h>
 
 #include "cluster/recommendation.h"
-#include "svipctl/commands.h"
-#include "svipctl/conn.h"
 #include "svipctl/redis_conf.h"
-#include "tune.h"
+#include "svipctl/shared/command.h"
+#include "svipctl/shared/lines.h"
+#include "svipctl/shared/local.h"
+#include "svipctl/shared/server.h"
 
 #define TUNE_AGAIN "then run this command again"
 
@@ -92,12 +93,6 @@ void tune_print_notes(const struct tune *);
 
 /* ---- tune_file.c ---- */
 
-/* Returns the rest of the first line that begins with this text, from text_of(), or NULL. */
-const char *tune_file_find_line(const char *path, const char *begin);
-/* Returns true if the file can be read, and has this line. */
-bool tune_file_has_line(const char *path, const char *line);
-/* Reads the number that follows `label` at the start of a line. Returns -1 if there is none. */
-long long tune_file_read_number(const char *path, const char *label);
 /* Tests whether the file could be written, or be made with its directories. */
 const char *tune_file_check_writing(const char *path);
 /* Appends lines to a file and syncs it. With `create`, it makes the file and its directories. */
@@ -120,9 +115,6 @@ struct tune_server {
 	bool may_restart_early;  /* the unit's RestartSec stays too short, or cannot be asked */
 };
 
-/* Tests whether the login may send SET after this word, CONFIG or SENTINEL. Changes nothing. */
-const char *tune_check_permission(struct conn *, const char *word);
-
 /* Connects to an instance's Redis, and finds its process, file and unit. False: it is left. */
 bool tune_server_open(struct tune *, struct tune_server *, int instance);
 /* Connects again after a failure. Fails if another process answers. */
@@ -138,13 +130,7 @@ const char *tune_server_set(struct tune_server *, const char *name, const char *
 bool tune_server_has_config(struct tune *, struct tune_server *);
 /* Returns true if the login may change settings. Otherwise it records that this one is left. */
 bool tune_server_may_set(struct tune *, struct tune_server *, const char *name);
-/* Finds the user and the group of its process. Returns false if that has ended. */
-bool tune_server_find_user(const struct tune_server *, long long *user, long long *group);
-/* Opens a file with the permissions of Redis' user, and closes it. Returns 0 or an errno. */
-int tune_server_try_open(const struct tune_server *, const char *path, int flags);
-/* Tests whether Redis could make a file in this directory. Returns 0 or an errno. */
-int tune_server_try_making_file(const struct tune_server *, const char *directory);
-/* Appends lines to its redis.conf, with those permissions. */
+/* Appends lines to its redis.conf, with the permissions of Redis' user. */
 const char *tune_server_append(const struct tune_server *, const char *lines);
 
 /* ---- tune_save.c: these need a server with a file ---- */
@@ -234,7 +220,7 @@ void tune_sentinels(struct tune *);
 static inline bool
 tune_covers(const struct tune *t, const struct set_instance *in)
 {
-	return t->given->n == 0 || strcmp(t->given->arg[0], in->name) == 0;
+	return t->given->n == 0 || command_find_master(t->set, t->given->arg[0]) == in;
 }
 
 #endif

@@ -64,7 +64,7 @@ add_working_directories(struct search *s)
 	for (size_t i = 0; i < found.gl_pathc; i++) {
 		char directory[PATH_MAX];
 
-		if (strstr(tune_file_find_line(found.gl_pathv[i], "") ?: "", "-server") != NULL &&
+		if (strstr(lines_find(found.gl_pathv[i], "") ?: "", "-server") != NULL &&
 		    realpath(text_of("%s/cwd", dirname(found.gl_pathv[i])), directory) != NULL)
 			add_name(s->patterns,
 			    text_of("%s/*.conf", redis_conf_escape_wildcards(directory)));

@@ -32,7 +32,7 @@ static int
 count_replica_hosts(const struct tune *t, const struct tune_server *s, const redisReply *info,
     const struct svip_host *master, int max_lag_s)
 {
-	long long listed = tune_info_number(info, "connected_slaves");
+	long long listed = server_info_number(info, "connected_slaves");
 	json_t *hosts = json_object();
 	int n;
 
@@ -67,14 +67,14 @@ ask_master(const struct tune *t, const struct tune_server *s, const struct svip_
 	redisReply *info;
 	struct conn c;
 
-	*why = tune_connect(&c, set_redis_auth(t->set, s->instance), master);
+	*why = server_connect(&c, set_redis_auth(t->set, s->instance), master);
 	info = conn_command(&c, "INFO replication");
-	*why = *why ?: tune_check_reply(&c, info);
+	*why = *why ?: server_check_reply(&c, info);
 	conn_close(&c);
 	if (*why != NULL)
 		*why = text_of(
 		    "the master %s cannot be asked for its replicas: %s", text_host(master), *why);
-	else if (strcmp(tune_info_text(info, "role"), "master") != 0)
+	else if (strcmp(server_info_text(info, "role"), "master") != 0)
 		*why = text_of("it replicates %s, which is not a master", text_host(master));
 	else
 		return info;
@@ -109,7 +109,7 @@ read_run_id(struct conn *c, char id[SVIP_NAME_MAX])
 {
 	redisReply *info = conn_command(c, "INFO server");
 
-	snprintf(id, SVIP_NAME_MAX, "%s", tune_info_text(info, "run_id"));
+	snprintf(id, SVIP_NAME_MAX, "%s", server_info_text(info, "run_id"));
 	freeReplyObject(info);
 }
 
@@ -122,7 +122,7 @@ count_file(const struct tune *t, struct tune_server *s, const struct svip_host *
 	redisReply *reply;
 	struct conn c;
 
-	(void)tune_connect(&c, set_redis_auth(t->set, s->instance), host);
+	(void)server_connect(&c, set_redis_auth(t->set, s->instance), host);
 	read_run_id(&s->conn, own_id);
 	read_run_id(&c, id);
 	reply = conn_command(&c, "CONFIG GET appendonly");
@@ -141,7 +141,7 @@ tune_replicas_count_files(const struct tune *t, struct tune_server *s)
 	struct tune_others others = { 0 };
 	const char *why;
 	redisReply *info = ask_master(t, s, &master, &why);
-	long long listed = tune_info_number(info, "connected_slaves");
+	long long listed = server_info_number(info, "connected_slaves");
 
 	if (info != NULL)
 		count_file(t, s, &master, &others);

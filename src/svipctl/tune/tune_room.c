@@ -42,8 +42,8 @@ static long long
 predict_growth(struct tune_server *s, bool with_aof)
 {
 	redisReply *info = conn_command(&s->conn, "INFO");
-	long long data = tune_info_number(info, "used_memory");
-	long long present = tune_info_number(info, "aof_current_size"), growth;
+	long long data = server_info_number(info, "used_memory");
+	long long present = server_info_number(info, "aof_current_size"), growth;
 
 	freeReplyObject(info);
 	if (!with_aof)
@@ -81,7 +81,7 @@ tune_room_check_disk(const struct tune *t, struct tune_server *s, const char **n
 {
 	long long own = predict_growth(s, true), others = sum_neighbours_growth(t, s), room;
 	long long size_max =
-	    tune_file_read_number(text_of("/proc/%d/limits", (int)s->pid), "Max file size");
+	    lines_read_number(text_of("/proc/%d/limits", (int)s->pid), "Max file size");
 	struct statvfs disk;
 
 	*next =
@@ -106,7 +106,7 @@ tune_room_check_disk(const struct tune *t, struct tune_server *s, const char **n
 static long long
 read_memory_limit(pid_t pid)
 {
-	const char *own = tune_file_find_line(text_of("/proc/%d/cgroup", (int)pid), "0::") ?: "";
+	const char *own = lines_find(text_of("/proc/%d/cgroup", (int)pid), "0::") ?: "";
 	long long lowest = LLONG_MAX;
 	char group[PATH_MAX];
 
@@ -117,7 +117,7 @@ read_memory_limit(pid_t pid)
 
 		*slash = '\0';
 		snprintf(path, sizeof(path), "/sys/fs/cgroup%s/memory.max", group);
-		limit = tune_file_read_number(path, "");
+		limit = lines_read_number(path, "");
 		if (limit != -1 && limit < lowest)
 			lowest = limit;
 	}
@@ -129,10 +129,11 @@ const char *
 tune_room_check_memory(struct tune_server *s, const char **next)
 {
 	redisReply *info = conn_command(&s->conn, "INFO memory");
-	long long need = tune_info_number(info, "used_memory");
-	long long room = tune_file_read_number("/proc/meminfo", "MemAvailable:") * 1024;
-	long long in_cgroup = read_memory_limit(s->pid) - tune_info_number(info, "used_memory_rss");
-	const char *why = tune_check_reply(&s->conn, info);
+	long long need = server_info_number(info, "used_memory");
+	long long room = lines_read_number("/proc/meminfo", "MemAvailable:") * 1024;
+	long long in_cgroup =
+	    read_memory_limit(s->pid) - server_info_number(info, "used_memory_rss");
+	const char *why = server_check_reply(&s->conn, info);
 
 	freeReplyObject(info);
 	*next = MAKE_ROOM;

@@ -85,7 +85,7 @@ is_disk_full(const char *path)
 bool
 tune_save_is_possible(struct tune *t, const struct tune_server *s, const char *name)
 {
-	int error = tune_server_try_open(s, s->file, O_RDWR);
+	int error = local_try_open(s->pid, s->file, O_RDWR);
 
 	if (s->own->reader[0] != '\0')
 		tune_leave(t, s->name, name,
@@ -119,7 +119,7 @@ tune_save_check_rewriting(struct tune *t, const struct tune_server *s)
 {
 	char path[SET_PATH_MAX];
 	const char *directory = dirname(strcpy(path, s->file));
-	int error = tune_server_try_making_file(s, directory);
+	int error = local_try_making_file(s->pid, directory);
 
 	if (is_read_only_for_redis(s, s->file))
 		error = EROFS;
@@ -138,7 +138,7 @@ tune_save_check_rewriting(struct tune *t, const struct tune_server *s)
 const char *
 tune_save_setting(const struct tune_server *s, const char *name, const char *value)
 {
-	bool has_heading = tune_file_has_line(s->file, HEADING);
+	bool has_heading = lines_contain(s->file, HEADING);
 
 	return tune_server_append(
 	    s, text_of("%s%s %s", has_heading ? "" : HEADING "\n", name, value));

@@ -46,13 +46,13 @@ ask_master(
 
 	if (!all->is_open[sentinel])
 		text_fit(all->why[sentinel], sizeof(all->why[0]),
-		    tune_connect(c, &t->set->sentinel_auth, &t->set->sentinel[sentinel]) ?: "");
+		    server_connect(c, &t->set->sentinel_auth, &t->set->sentinel[sentinel]) ?: "");
 	all->is_open[sentinel] = true;
 	*why = all->why[sentinel];
 	if (**why != '\0')
 		return NULL;
 	reply = conn_command(c, "SENTINEL MASTER %s", master);
-	*why = tune_check_reply(c, reply);
+	*why = server_check_reply(c, reply);
 	if (*why == NULL)
 		return reply;
 	freeReplyObject(reply);
@@ -85,7 +85,7 @@ set_value(struct conn *c, const char *master, enum recommended_key key, const ch
 {
 	redisReply *reply =
 	    conn_command(c, "SENTINEL SET %s %s %s", master, recommended_name(key), value);
-	const char *why = tune_check_reply(c, reply);
+	const char *why = server_check_reply(c, reply);
 
 	freeReplyObject(reply);
 	return why;
@@ -117,7 +117,7 @@ tune_timeout(struct tune *t, struct sentinels *all, const struct monitor *m,
 		    "wait until it has ended; " TUNE_AGAIN);
 		return;
 	}
-	why = tune_check_permission(&all->conn[m->sentinel], "SENTINEL");
+	why = server_check_permission(&all->conn[m->sentinel], "SENTINEL");
 	wanted = recommendation_format(&rule, recommendation_choose_value(&rule, value, n));
 	if (tune_begin(
 	        t, &(struct tune_change){ m->name, recommended_name(key),

@@ -39,9 +39,9 @@ write_drop_in(const struct drop_in *d)
 {
 	const char *line = text_of("%s=%s", d->key, d->value), *why = NULL;
 
-	if (!tune_file_has_line(d->path, d->section))
+	if (!lines_contain(d->path, d->section))
 		why = tune_file_append(d->path, d->section, true);
-	if (why == NULL && !tune_file_has_line(d->path, line))
+	if (why == NULL && !lines_contain(d->path, line))
 		why = tune_file_append(d->path, line, true);
 	return why ?: units_reload() ? NULL : "systemd has not reloaded its units";
 }
@@ -56,7 +56,7 @@ advise_on_unit(const char *name)
 static bool
 sets_key(const char *path, const char *key)
 {
-	return key != NULL && tune_file_find_line(path, text_of("%s=", key)) != NULL;
+	return key != NULL && lines_find(path, text_of("%s=", key)) != NULL;
 }
 
 static const char *
@@ -138,8 +138,8 @@ limit_running_core(struct tune *t, const struct tune_server *s)
 {
 	const struct recommendation_unit *rule = recommendation_get_unit(RECOMMENDATION_CORE_LIMIT);
 	long long limit =
-	    tune_file_read_number(text_of("/proc/%d/limits", (int)s->pid), "Max core file size");
-	bool is_piped = tune_file_find_line("/proc/sys/kernel/core_pattern", "|") != NULL;
+	    lines_read_number(text_of("/proc/%d/limits", (int)s->pid), "Max core file size");
+	bool is_piped = lines_find("/proc/sys/kernel/core_pattern", "|") != NULL;
 	const struct rlimit one_byte = { 1, 1 };
 	struct rlimit old;
 	bool is_approved;
