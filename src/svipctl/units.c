@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Reads systemd's units with systemctl(1). Must start or stop nothing, print nothing, and never
- * wait for a systemd that hangs.
+ * Asks and controls systemd with systemctl(1). Must print nothing, and never wait for a systemd that
+ * hangs.
  */
 #include "units.h"
 
@@ -12,39 +12,53 @@
 #include <unistd.h>
 
 #include "field.h"
+#include "program.h"
 #include "redis_file.h"
 #include "util/text.h"
 
-#define SHOW                                                                                       \
-	"exec </dev/null 2>/dev/null; exec timeout -s KILL %d systemctl show "                     \
-	"-p Id,LoadState,ActiveState,UnitFileState,Job,MainPID,Type,ExecStart,TimeoutStartUSec "   \
-	"-p LimitCORESoft,RestartUSec,DropInPaths,Environment,EnvironmentFiles,User,Group "        \
-	"-p SubState,NRestarts,Before,Wants,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy "
-#define RUNNING                                                                                    \
-	"--state=active,activating,reloading '*.service' '*.target' " UNITS_STOP " " UNITS_SVIPD
+#define PROPERTIES                                                                                 \
+	"--property=Id,LoadState,ActiveState,UnitFileState,Job,MainPID,Type,ExecStart,"            \
+	"TimeoutStartUSec,LimitCORESoft,RestartUSec,DropInPaths,Environment,EnvironmentFiles,"     \
+	"User,Group,SubState,NRestarts,Before,Wants,WantedBy,RequiredBy,BoundBy,UpheldBy,"         \
+	"TriggeredBy"
+#define SYSTEMCTL(...) ((const char *[]){ "systemctl", __VA_ARGS__, NULL })
 
-#define CONTROL "exec </dev/null >/dev/null 2>&1; exec timeout -s KILL 60 systemctl "
+enum { SHORT_LIMIT_S = 5, LIMIT_S = 60 };
+
+/* With `output`, the caller gets stdout, and frees it also after a failure. */
+static const char *
+run_systemctl(const char *const *argv, int limit_s, char **output)
+{
+	struct program p = { argv, .limit_s = limit_s, .drops_stderr = output != NULL };
+	const char *why = program_run(&p);
+
+	if (why == NULL && p.status != 0)
+		why = text_of(
+		    "systemctl %s has failed: \"%s\"", argv[1], program_quote_line(p.output));
+	if (output != NULL)
+		*output = p.output;
+	else
+		free(p.output);
+	return why;
+}
 
 /* Reads lines of NAME=VALUE, with an empty line between two units. Repeated values are joined. */
 static json_t *
-parse_units(FILE *f)
+parse_units(char *lines)
 {
 	json_t *units = json_object(), *unit = json_object();
-	char *line = NULL;
-	size_t size = 0;
 
-	while (getline(&line, &size, f) != -1) {
+	for (char *line; (line = strsep(&lines, "\n")) != NULL;) {
 		char *value = strchr(line, '=');
 		const char *earlier;
 
-		if (line[0] == '\n') {
+		if (line[0] == '\0') {
 			json_decref(unit);
 			unit = json_object();
 		}
 		if (value == NULL)
 			continue;
 		*value++ = '\0';
-		value[strcspn(value, "\n")] = '\0';
 		earlier = field_text(unit, line, NULL);
 		json_object_set_new(unit, line,
 		    earlier != NULL ? json_sprintf("%s %s", earlier, value) : json_string(value));
@@ -52,7 +66,6 @@ parse_units(FILE *f)
 			json_object_set(units, value, unit);
 	}
 	json_decref(unit);
-	free(line);
 	return units;
 }
 
@@ -64,42 +77,47 @@ units_have_systemd(void)
 }
 
 static json_t *
-read_units(const char *which, int limit_s)
+read_units(const char *const *argv, int limit_s)
 {
-	FILE *f = units_have_systemd() ? popen(text_of(SHOW "%s", limit_s, which), "re") : NULL;
-	json_t *units;
+	json_t *units = NULL;
+	char *output = NULL;
 
-	if (f == NULL)
-		return NULL;
-	units = parse_units(f);
-	if (pclose(f) == 0)
-		return units;
-	json_decref(units);
-	return NULL;
+	if (units_have_systemd() && run_systemctl(argv, limit_s, &output) == NULL)
+		units = parse_units(output);
+	free(output);
+	return units;
 }
 
 json_t *
 units_read(void)
 {
-	return read_units(RUNNING, 5);
+	return read_units(SYSTEMCTL("show", PROPERTIES, "--state=active,activating,reloading",
+	                      "*.service", "*.target", UNITS_STOP, UNITS_SVIPD),
+	    SHORT_LIMIT_S);
 }
 
 json_t *
 units_read_any(const char *name)
 {
-	return read_units(text_of("--all -- %s", text_shell(name)), 60);
+	return read_units(SYSTEMCTL("show", PROPERTIES, "--all", "--", name), LIMIT_S);
 }
 
-bool
+const char *
 units_reload(void)
 {
-	return system(CONTROL "daemon-reload") == 0;
+	return run_systemctl(SYSTEMCTL("daemon-reload"), LIMIT_S, NULL);
 }
 
-bool
+const char *
 units_control(const char *verb, const char *name)
 {
-	return system(text_of(CONTROL "%s -- %s", verb, text_shell(name))) == 0;
+	return run_systemctl(SYSTEMCTL(verb, "--", name), LIMIT_S, NULL);
+}
+
+const char *
+units_begin_job(const char *verb, const char *name)
+{
+	return run_systemctl(SYSTEMCTL(verb, "--no-block", "--", name), LIMIT_S, NULL);
 }
 
 bool

@@ -34,11 +34,14 @@ json_t *units_read(void);
 /* The same within 60 s, for one unit in any state, or all loaded units that match a pattern. */
 json_t *units_read_any(const char *name);
 
-/* Runs `systemctl daemon-reload`, which restarts nothing. Returns false if that fails. */
-bool units_reload(void);
+/* The next three return NULL, or why systemctl has failed. */
 
-/* Runs systemctl with a verb such as "start", and waits for it. Returns false if that fails. */
-bool units_control(const char *verb, const char *name);
+/* Runs `systemctl daemon-reload`, which restarts nothing. */
+const char *units_reload(void);
+/* Runs systemctl with a verb such as "start", and waits for up to 60 s. */
+const char *units_control(const char *verb, const char *name);
+/* Only begins a start or a stop. */
+const char *units_begin_job(const char *verb, const char *name);
 
 /* The state of the unit that runs `svipctl keep-edits` for a Redis. */
 enum units_keeper {

@@ -154,6 +154,8 @@ watch_transfer(void *ctx)
 	struct target_info info;
 	struct stat st;
 
+	if (progress_get_interrupts() > 0)
+		return PROGRESS_INTERRUPTED;
 	if (fstat(b->fd, &st) == 0 && st.st_size != b->bytes) {
 		b->bytes = st.st_size;
 		b->last_sign = clock_ms();
@@ -223,7 +225,7 @@ fetch_snapshot(struct backup *b)
 {
 	char client[PATH_MAX];
 	const char *argv[CLIENT_WORDS_MAX] = { client },
-	           *why = program_find(b->server, "cli", client);
+	           *why = snapshot_find_program(b->server, "cli", client);
 	struct program p = { argv, b->fd, b->login.password, .on_wait = watch_transfer, .ctx = b };
 
 	list_client_options(b, argv + 1);

@@ -4,7 +4,6 @@
  *
  *   backup    the first command; restore_in.h has the files of the second
  *   snapshot  what the server's checker says about a file
- *   program   finds and runs the server's own programs, and systemctl
  *   target    the master that the command is for, and its servers
  *   progress  waiting, interrupts, and the output
  *
@@ -17,6 +16,7 @@
 #include <jansson.h>
 #include <limits.h>
 
+#include "svipctl/program.h"
 #include "svipctl/shared/command.h"
 #include "svipctl/shared/local.h"
 #include "svipctl/shared/server.h"
@@ -31,7 +31,6 @@ enum { MB = 1 << 20 };
 void progress_count_interrupts(void);
 /* These return the interrupts so far. A wait is short, and an interrupt ends it. */
 int progress_wait(void);
-int progress_wait_for_child(void);
 int progress_get_interrupts(void);
 /* Shows what is going on, in place of the previous text. It needs a terminal on stderr. */
 void progress_show(const char *text);
@@ -83,29 +82,6 @@ enum target_place target_find_master(const struct target *, const char **name);
 enum target_place target_judge_master(
     const struct target *, const json_t *status, const char **name);
 
-/* ---- program.c ---- */
-
-#define PROGRAM_FILE "/dev/fd/3" /* the name under which a program finds its `file` */
-
-struct program {
-	const char *const *argv;
-	int file;             /* 0: none */
-	const char *password; /* for the server's client; NULL or empty: none */
-	/* Called a few times a second. A failure ends the program. It may be NULL. */
-	const char *(*on_wait)(void *ctx);
-	void *ctx;
-	/* The results: the exit status, and all that it has printed, which the caller frees. */
-	int status;
-	char *output;
-};
-
-/* Finds the program that belongs to this server program, such as its "cli" or "check-rdb". */
-const char *program_find(const char *server, const char *suffix, char path[PATH_MAX]);
-/* Runs a program. A status other than 0 is no failure of this function. */
-const char *program_run(struct program *);
-/* Returns the first line of the text, without marks, from text_of(). */
-const char *program_quote_line(const char *text);
-
 /* ---- snapshot.c ---- */
 
 struct snapshot {
@@ -114,6 +90,8 @@ struct snapshot {
 	long long last_database;
 };
 
+/* Finds the program that belongs to this server program, such as its "cli" or "check-rdb". */
+const char *snapshot_find_program(const char *server, const char *suffix, char path[PATH_MAX]);
 /* Has the checker of this server program read a file. `name` is for messages. */
 const char *snapshot_check(const char *server, int file, const char *name, struct snapshot *);
 

@@ -35,10 +35,10 @@ progress_count_interrupts(void)
 }
 
 static int
-receive_signal(const sigset_t *signals, long wait_ms)
+receive_signal(long wait_ms)
 {
 	int number =
-	    sigtimedwait(signals, NULL, &(struct timespec){ .tv_nsec = wait_ms * 1000000 });
+	    sigtimedwait(&awaited, NULL, &(struct timespec){ .tv_nsec = wait_ms * 1000000 });
 
 	/* The loss of a terminal can send SIGHUP twice. */
 	if (number == SIGINT || number == SIGTERM || (number == SIGHUP && interrupts == 0))
@@ -49,24 +49,13 @@ receive_signal(const sigset_t *signals, long wait_ms)
 int
 progress_wait(void)
 {
-	return receive_signal(&awaited, WAIT_MS);
-}
-
-/* The end of a child just before this call goes unnoticed, which costs only the moment. */
-int
-progress_wait_for_child(void)
-{
-	sigset_t signals = awaited;
-
-	sigaddset(&signals, SIGCHLD);
-	sigprocmask(SIG_BLOCK, &signals, NULL);
-	return receive_signal(&signals, WAIT_MS);
+	return receive_signal(WAIT_MS);
 }
 
 int
 progress_get_interrupts(void)
 {
-	return receive_signal(&awaited, 0);
+	return receive_signal(0);
 }
 
 void

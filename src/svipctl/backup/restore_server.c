@@ -383,21 +383,6 @@ restore_server_prepare_stop(struct restore *r)
 	return set_running(r, "save", SAVE_AT_STOP);
 }
 
-/* units_control() would lose the error, and its system(3) an interrupt. */
-static const char *
-run_systemctl(const struct restore *r, const char *verb)
-{
-	struct program p = { .argv = (const char *[]){
-		                 "systemctl", "--no-block", verb, "--", r->unit, NULL } };
-	const char *why = program_run(&p);
-
-	if (why == NULL && p.status != 0)
-		why =
-		    text_of("systemctl %s has failed: \"%s\"", verb, program_quote_line(p.output));
-	free(p.output);
-	return why;
-}
-
 /* Redis goes on if it cannot save, and systemd may wait for it without end. */
 static bool
 refuses_to_stop(const struct restore *r)
@@ -423,7 +408,7 @@ restore_server_stop(const struct restore *r)
 		if (pid > 0)
 			(void)kill(pid, SIGTERM);
 	}
-	why = run_systemctl(r, "stop");
+	why = units_begin_job("stop", r->unit);
 	while (why == NULL && !is_stopped(restore_server_read_unit(r, "ActiveState"))) {
 		progress_show(text_of("stopping Redis: %s%s", text_age(clock_ms() - began),
 		    progress_get_interrupts() > 0 ? "; interrupt again to leave it stopped" : ""));
@@ -441,6 +426,6 @@ restore_server_stop(const struct restore *r)
 const char *
 restore_server_start(const struct restore *r)
 {
-	(void)run_systemctl(r, "reset-failed");
-	return run_systemctl(r, "start");
+	(void)units_control("reset-failed", r->unit);
+	return units_begin_job("start", r->unit);
 }

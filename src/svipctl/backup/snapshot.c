@@ -1,23 +1,97 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Runs the server's checker on a snapshot, and reads its report (redis-check-rdb.c). Must not parse
- * the snapshot itself.
+ * the snapshot itself, or let a server choose a program that root then runs.
  */
 #include "backup_in.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "os/clock.h"
 #include "util/text.h"
+
+/* cron's PATH lacks the place where `make install` puts a server. */
+#define USUAL_PATH "/usr/local/bin:/usr/bin:/bin"
+
+/* ---- finding a program of the server ---- */
+
+/* Returns true if only root or this user can change the file, and the directories above it. */
+static bool
+is_protected(char *path)
+{
+	for (char *slash; (slash = strrchr(path, '/')) != NULL; *slash = '\0') {
+		struct stat st;
+		mode_t foreign;
+
+		if (stat(path, &st) == -1 || (st.st_uid != 0 && st.st_uid != geteuid()))
+			return false;
+		foreign = st.st_gid == 0 ? S_IWOTH : S_IWOTH | S_IWGRP;
+		if ((st.st_mode & foreign) != 0 &&
+		    !(S_ISDIR(st.st_mode) && (st.st_mode & S_ISVTX) != 0))
+			return false;
+	}
+	return true;
+}
+
+/* The name of the program stays, because a server acts as the checker only under that name. */
+static bool
+find_beside(const char *server, const char *name, char path[PATH_MAX])
+{
+	const char *slash = strrchr(server, '/');
+	char directory[PATH_MAX], real[PATH_MAX];
+
+	if (slash == NULL ||
+	    realpath(text_of("%.*s", (int)(slash - server), server), directory) == NULL)
+		return false;
+	text_fit(path, PATH_MAX, text_of("%s/%s", directory, name));
+	return realpath(path, real) != NULL && is_protected(real) && is_protected(directory);
+}
+
+static bool
+find_in_path(const char *name, char path[PATH_MAX])
+{
+	const char *at = text_of("%s:" USUAL_PATH, getenv("PATH") ?: "");
+
+	for (size_t len; *at != '\0'; at += len + (at[len] == ':')) {
+		len = strcspn(at, ":");
+		snprintf(path, PATH_MAX, "%.*s/%s", (int)len, at, name);
+		if (at[0] == '/' && access(path, X_OK) == 0)
+			return true;
+	}
+	return false;
+}
+
+const char *
+snapshot_find_program(const char *server, const char *suffix, char path[PATH_MAX])
+{
+	/* Amazon Linux has the second name. */
+	static const char *const products[] = { "redis", "redis6", "valkey" };
+	const char *product = markup_get_server() == MARKUP_VALKEY ? "valkey" : "redis", *name;
+
+	for (size_t i = 0; i < sizeof(products) / sizeof(products[0]); i++) {
+		if (strcmp(strrchr(server, '/') ?: "", text_of("/%s-server", products[i])) == 0)
+			product = products[i];
+	}
+	name = text_of("%s-%s", product, suffix);
+	if (find_beside(server, name, path) || find_in_path(name, path))
+		return NULL;
+	return text_of(
+	    "%s is neither in PATH, nor beside the server in a directory that only root can change: install it in the server's version, or add its directory to PATH",
+	    name);
+}
+
+/* ---- the checker ---- */
 
 static const char *
 show_checking(void *began)
 {
 	progress_show(
 	    text_of("checking the snapshot: %s", text_age(clock_ms() - *(svip_ms *)began)));
-	return NULL;
+	return progress_get_interrupts() > 0 ? PROGRESS_INTERRUPTED : NULL;
 }
 
 /* Returns true if the line is this label, a number, and a text that begins with `rest`. */
@@ -73,7 +147,7 @@ snapshot_check(const char *server, int file, const char *name, struct snapshot *
 		.file = file,
 		.on_wait = show_checking,
 		.ctx = &began };
-	const char *why = program_find(server, "check-rdb", checker) ?: program_run(&p);
+	const char *why = snapshot_find_program(server, "check-rdb", checker) ?: program_run(&p);
 
 	if (why != NULL)
 		return why;

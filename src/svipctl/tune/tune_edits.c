@@ -71,10 +71,11 @@ install_keeper(const struct keeper *k, bool is_outdated)
 		why = tune_file_append(k->path, k->lines, true);
 	if (why != NULL)
 		return why;
-	if (!units_control("enable", k->unit))
+	if (units_control("enable", k->unit) != NULL)
 		return "systemd has not enabled it: it may be masked, or not be installed";
-	return units_control(is_outdated ? "restart" : "start", k->unit) ? NULL
-	                                                                 : "it has failed to start";
+	return units_control(is_outdated ? "restart" : "start", k->unit) == NULL
+	           ? NULL
+	           : "it has failed to start";
 }
 
 void

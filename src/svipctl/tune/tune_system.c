@@ -43,7 +43,7 @@ write_drop_in(const struct drop_in *d)
 		why = tune_file_append(d->path, d->section, true);
 	if (why == NULL && !lines_contain(d->path, line))
 		why = tune_file_append(d->path, line, true);
-	return why ?: units_reload() ? NULL : "systemd has not reloaded its units";
+	return why ?: units_reload() == NULL ? NULL : "systemd has not reloaded its units";
 }
 
 static const char *
