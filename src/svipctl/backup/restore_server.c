@@ -15,8 +15,8 @@
 #include "os/clock.h"
 #include "os/same_file.h"
 #include "svipctl/field.h"
-#include "svipctl/redis_conf.h"
 #include "svipctl/redis_file.h"
+#include "svipctl/shared/next_start.h"
 #include "svipctl/units.h"
 #include "util/text.h"
 
@@ -48,19 +48,18 @@ find_file(const json_t *unit, char file[PATH_MAX])
 	return file[0] == '/' && !units_runs_sentinel(unit);
 }
 
-/* Copies the first word of a setting. The command line prevails; what it hides is left empty. */
+/* Copies the first word of a setting. What the command line hides is left empty. */
 static const char *
-read_saved(const json_t *unit, const char *name, const char *built_in, char word[PATH_MAX])
+read_saved(const json_t *unit, const char *name, char word[PATH_MAX])
 {
-	static struct redis_conf_setting line;
-	const char *why, *rest = line.value;
+	static struct next_start_setting setting;
 	char file[PATH_MAX];
+	const char *why;
 
 	(void)find_file(unit, file);
-	why = redis_conf_find(file, name, strcmp(name, "replicaof") == 0 ? "slaveof" : NULL, &line);
-	if (!units_find_option(unit, name, line.value) && !line.is_found)
-		rest = built_in;
-	(void)redis_file_read_word(&rest, word);
+	why = next_start_find(&(struct next_start){ file, unit }, name,
+	    strcmp(name, "replicaof") == 0 ? "slaveof" : NULL, &setting);
+	strcpy(word, setting.word);
 	return why != NULL ? text_of("the configuration of %s cannot be read: %s",
 	                         field_text(unit, "Id", "?"), why)
 	                   : NULL;
@@ -74,7 +73,7 @@ would_listen(const struct target *t, const json_t *unit)
 
 	if (!find_file(unit, word))
 		return false;
-	(void)read_saved(unit, has_tls ? "tls-port" : "port", has_tls ? "0" : "6379", word);
+	(void)read_saved(unit, has_tls ? "tls-port" : "port", word);
 	return atoi(word) == t->instance->redis.port;
 }
 
@@ -155,11 +154,11 @@ static const char *
 read_layout(const json_t *unit, struct restore_layout *l)
 {
 	char has_aof[PATH_MAX];
-	const char *why = read_saved(unit, "dir", "", l->directory) ?:
-	    read_saved(unit, "dbfilename", "dump.rdb", l->snapshot) ?:
-	    read_saved(unit, "appendfilename", "appendonly.aof", l->aof) ?:
-	    read_saved(unit, "appenddirname", "appendonlydir", l->aof_directory) ?:
-	    read_saved(unit, "appendonly", "no", has_aof);
+	const char *why = read_saved(unit, "dir", l->directory) ?:
+	    read_saved(unit, "dbfilename", l->snapshot) ?:
+	    read_saved(unit, "appendfilename", l->aof) ?:
+	    read_saved(unit, "appenddirname", l->aof_directory) ?:
+	    read_saved(unit, "appendonly", has_aof);
 
 	if (why != NULL)
 		return why;
@@ -186,16 +185,16 @@ read_unit(struct restore *r, const json_t *unit)
 	text_fit(r->unit, sizeof(r->unit), field_text(unit, "Id", "?"));
 	path++;
 	(void)redis_file_read_word(&path, r->program);
-	why = read_layout(unit, &r->layout) ?: read_saved(unit, "replicaof", "no", word);
+	why = read_layout(unit, &r->layout) ?: read_saved(unit, "replicaof", word);
 	if (why != NULL)
 		return why;
 	if (strcasecmp(word, "no") != 0)
 		return text_of(
 		    "%s would start as a replica of %s. If that is the master's host, run this command there. Otherwise remove replicaof from the configuration of %s; " RESTORE_AGAIN,
 		    r->target.name, markup_escape(word), r->unit);
-	(void)read_saved(unit, "databases", "16", word);
+	(void)read_saved(unit, "databases", word);
 	r->databases = atoll(word);
-	(void)read_saved(unit, "save", "3600", word);
+	(void)read_saved(unit, "save", word);
 	r->saves_at_stop = word[0] != '\0';
 	r->persists_nothing = !r->layout.has_aof && !r->saves_at_stop;
 	return NULL;

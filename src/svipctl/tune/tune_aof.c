@@ -29,7 +29,7 @@ struct aof {
 	struct tune_server *server;
 	bool runs;     /* the running Redis has `appendonly yes` */
 	bool is_saved; /* so would the next start */
-	struct tune_saved saved;
+	struct next_start_setting saved;
 	struct tune_aof_files files;
 };
 

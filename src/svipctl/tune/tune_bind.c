@@ -302,7 +302,7 @@ save_bind(struct tune *t, struct tune_server *s, const struct bind *b)
 
 /* Another line in the main file would not last, so the overriding one itself needs the VIPs. */
 static bool
-check_override(struct tune *t, struct tune_server *s, const struct tune_saved *saved)
+check_override(struct tune *t, struct tune_server *s, const struct next_start_setting *saved)
 {
 	static struct bind b;
 
@@ -317,7 +317,7 @@ check_override(struct tune *t, struct tune_server *s, const struct tune_saved *s
 static void
 change_saved_bind(struct tune *t, struct tune_server *s)
 {
-	static struct tune_saved saved;
+	static struct next_start_setting saved;
 	static struct bind b;
 
 	if (tune_save_find(s, "bind", NULL, &saved) != NULL)

@@ -36,6 +36,7 @@
 #include "svipctl/shared/command.h"
 #include "svipctl/shared/lines.h"
 #include "svipctl/shared/local.h"
+#include "svipctl/shared/next_start.h"
 #include "svipctl/shared/server.h"
 
 #define TUNE_AGAIN "then run this command again"
@@ -135,19 +136,14 @@ const char *tune_server_append(const struct tune_server *, const char *lines);
 
 /* ---- tune_save.c: these need a server with a file ---- */
 
-/* What a start would read for one setting. */
-struct tune_saved {
-	struct redis_conf_setting line;
-	bool is_argument; /* it is on the command line, and so counts as a line that overrides */
-};
-
+/* Does what next_start_find() does. Where the value is hidden, the running one shows it. */
 const char *tune_save_find(
-    struct tune_server *, const char *name, const char *alias, struct tune_saved *);
+    struct tune_server *, const char *name, const char *alias, struct next_start_setting *);
 /* Returns the value of such a line as config_value_number() does. */
 int tune_save_parse_number(const char *value);
 /* Records that a setting is left, as its override must become `wanted`, or go if that is NULL. */
 void tune_save_leave_overridden(struct tune *, const struct tune_server *, const char *name,
-    const struct tune_saved *, const char *wanted);
+    const struct next_start_setting *, const char *wanted);
 /* Returns true if redis.conf may get a line. Otherwise it records that this setting is left. */
 bool tune_save_is_possible(struct tune *, const struct tune_server *, const char *name);
 /* Records it if Redis itself could not save a new role in that file. */

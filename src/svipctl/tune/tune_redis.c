@@ -15,7 +15,7 @@ struct setting {
 	struct recommendation rule;
 	int running, at_start; /* the second is that of the next start */
 	bool must_set, must_save;
-	struct tune_saved saved;
+	struct next_start_setting saved;
 };
 
 static int

@@ -12,34 +12,23 @@
 #include <sys/statvfs.h>
 
 #include "svipctl/redis_file.h"
-#include "svipctl/units.h"
 #include "util/text.h"
 
 #define HEADING "# Added by svipctl tune. The last line for a setting counts."
 
-/* The command line prevails. Where its value is hidden, the running one shows it. */
-static void
-find_argument(struct tune_server *s, const char *name, const char *alias, struct tune_saved *saved)
+const char *
+tune_save_find(
+    struct tune_server *s, const char *name, const char *alias, struct next_start_setting *saved)
 {
-	struct redis_conf_setting *line = &saved->line;
+	const char *why =
+	    next_start_find(&(struct next_start){ s->file, s->unit }, name, alias, saved);
 	const char *running;
 
-	saved->is_argument = units_find_option(s->unit, name, line->override) ||
-	                     (alias != NULL && units_find_option(s->unit, alias, line->override));
-	if (!saved->is_argument)
-		return;
-	if (line->override[0] == '\0' && tune_server_get(s, name, &running) == NULL)
-		snprintf(line->override, sizeof(line->override), "%s", running ?: "");
-	strcpy(line->value, line->override);
-	line->is_found = line->is_overridden = true;
-}
-
-const char *
-tune_save_find(struct tune_server *s, const char *name, const char *alias, struct tune_saved *saved)
-{
-	const char *why = redis_conf_find(s->file, name, alias, &saved->line);
-
-	find_argument(s, name, alias, saved);
+	if (saved->is_hidden && tune_server_get(s, name, &running) == NULL && running != NULL) {
+		snprintf(saved->line.override, sizeof(saved->line.override), "%s", running);
+		strcpy(saved->line.value, saved->line.override);
+		(void)redis_file_read_word(&running, saved->word);
+	}
 	return why;
 }
 
@@ -56,7 +45,7 @@ tune_save_parse_number(const char *value)
 
 void
 tune_save_leave_overridden(struct tune *t, const struct tune_server *s, const char *name,
-    const struct tune_saved *saved, const char *wanted)
+    const struct next_start_setting *saved, const char *wanted)
 {
 	const char *step = wanted != NULL
 	                       ? text_of("change the value there to %s", markup_escape(wanted))

@@ -55,25 +55,23 @@ tune_start_has_files(const struct tune_aof_files *files)
  */
 struct dependency {
 	const char *name;
-	const char *built_in;        /* NULL: it depends on how Redis is started */
 	const char *unsafe, *effect; /* a value that has no effect without the file, or NULL */
 };
 
 static const struct dependency locations[] = {
-	{ "dir", .built_in = NULL },
-	{ "appenddirname", .built_in = "appendonlydir" },
-	{ "appendfilename", .built_in = "appendonly.aof" },
+	{ .name = "dir" },
+	{ .name = "appenddirname" },
+	{ .name = "appendfilename" },
 	{ .name = NULL },
 };
 
 static const struct dependency rules[] = {
-	{ "databases", .built_in = "16" },
-	{ "aclfile", .built_in = "" },
-	{ "auto-aof-rewrite-min-size", .built_in = "64mb" },
-	{ "auto-aof-rewrite-percentage", "100", "0", "the file would grow until the disk is full" },
-	{ "aof-use-rdb-preamble", "yes", "no",
-	    "the file could be many times as large as the data" },
-	{ "aof-load-truncated", "yes", "no", "Redis could refuse to start after a power cut" },
+	{ .name = "databases" },
+	{ .name = "aclfile" },
+	{ .name = "auto-aof-rewrite-min-size" },
+	{ "auto-aof-rewrite-percentage", "0", "the file would grow until the disk is full" },
+	{ "aof-use-rdb-preamble", "no", "the file could be many times as large as the data" },
+	{ "aof-load-truncated", "no", "Redis could refuse to start after a power cut" },
 	{ .name = NULL },
 };
 
@@ -101,7 +99,7 @@ normalise_value(const char *word)
 static bool
 is_same_value(const struct dependency *d, const char *saved, const char *running)
 {
-	if (d->built_in == NULL)
+	if (strcmp(d->name, "dir") == 0)
 		return saved[0] != '/' || is_same_file(saved, running);
 	return strcmp(normalise_value(saved), normalise_value(running)) == 0;
 }
@@ -109,29 +107,25 @@ is_same_value(const struct dependency *d, const char *saved, const char *running
 static const char *
 check_dependency(struct tune_server *s, const struct dependency *d, const char **next)
 {
-	static struct tune_saved saved;
-	const char *rest = saved.line.value, *running;
+	static struct next_start_setting saved;
+	const char *running;
 	const char *why =
 	    tune_save_find(s, d->name, NULL, &saved) ?: tune_server_get(s, d->name, &running);
-	char word[PATH_MAX];
 
 	*next = CORRECT_THAT;
 	if (why != NULL || running == NULL)
 		return why;
-	if (!saved.line.is_found)
-		rest = d->built_in ?: "";
-	(void)redis_file_read_word(&rest, word);
-	if (!is_same_value(d, word, running)) {
+	if (!is_same_value(d, saved.word, running)) {
 		*next = text_of("give %s the running value in %s; " TUNE_AGAIN, d->name,
 		    saved.is_argument ? "its unit" : markup_escape(s->file));
 		return text_of(
 		    "it runs with %s \"%s\", but would restart with \"%s\", and the append-only file depends on that",
-		    d->name, running, word);
+		    d->name, running, saved.word);
 	}
 	if (d->unsafe == NULL || strcmp(running, d->unsafe) != 0)
 		return NULL;
-	*next = text_of("set it to %s, with CONFIG SET and in %s; " TUNE_AGAIN, d->built_in,
-	    markup_escape(s->file));
+	*next = text_of("set it to %s, with CONFIG SET and in %s; " TUNE_AGAIN,
+	    next_start_get_built_in(d->name), markup_escape(s->file));
 	return text_of("%s is %s, so %s", d->name, running, d->effect);
 }
 
