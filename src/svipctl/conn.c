@@ -117,8 +117,8 @@ receive_some(struct conn *c, char *bytes, size_t size)
 	return n == -1 ? -errno : n;
 }
 
-static void
-send_all(struct conn *c, const char *bytes, size_t len)
+void
+conn_send(struct conn *c, const char *bytes, size_t len)
 {
 	for (size_t sent = 0; c->failure == CONN_FINE && sent < len;) {
 		ssize_t n = send_some(c, bytes + sent, len - sent);
@@ -133,6 +133,21 @@ send_all(struct conn *c, const char *bytes, size_t len)
 		else
 			sent += (size_t)n;
 	}
+}
+
+size_t
+conn_receive(struct conn *c, char *bytes, size_t size, int wait_ms)
+{
+	ssize_t n;
+
+	if (c->failure != CONN_FINE)
+		return 0;
+	n = receive_some(c, bytes, size);
+	if (n == -EAGAIN)
+		(void)poll(&(struct pollfd){ .fd = c->fd, .events = POLLIN }, 1, wait_ms);
+	else if (n <= 0)
+		fail_with_errno(c, n == 0 ? ECONNRESET : (int)-n);
+	return n > 0 ? (size_t)n : 0;
 }
 
 static redisReply *
@@ -165,7 +180,7 @@ conn_vcommand(struct conn *c, const char *format, va_list args)
 		fail_with_errno(c, ENOMEM);
 		return NULL;
 	}
-	send_all(c, command, (size_t)len);
+	conn_send(c, command, (size_t)len);
 	redisFreeCommand(command);
 	return read_reply(c);
 }
@@ -190,9 +205,9 @@ conn_auth(struct conn *c, const char *user, const char *password)
 	                                : text_of("*3\r\n$4\r\nAUTH\r\n$%zu\r\n%s\r\n$%zu\r\n",
 	                                      strlen(user), user, len);
 
-	send_all(c, head, strlen(head));
-	send_all(c, password, len);
-	send_all(c, "\r\n", 2);
+	conn_send(c, head, strlen(head));
+	conn_send(c, password, len);
+	conn_send(c, "\r\n", 2);
 	return read_reply(c);
 }
 

@@ -41,6 +41,13 @@ void conn_close(struct conn *);
 redisReply *conn_command(struct conn *, const char *format, ...);
 redisReply *conn_vcommand(struct conn *, const char *format, va_list);
 
+/*
+ * For a command whose answer is a stream of bytes. conn_receive() returns how many it has read. If
+ * that is 0, the connection has failed, or it has waited for up to `wait_ms` for the next call.
+ */
+void conn_send(struct conn *, const char *bytes, size_t len);
+size_t conn_receive(struct conn *, char *bytes, size_t size, int wait_ms);
+
 /* Sends AUTH, and leaves no copy of the password in memory. `user` may be NULL. */
 redisReply *conn_auth(struct conn *, const char *user, const char *password);
 

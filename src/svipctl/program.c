@@ -20,7 +20,6 @@ enum { PASSED_FD = 3, NOT_EXECUTED = 127, WAIT_MS = 100 };
 
 static void __attribute__((noreturn)) become_program(const struct program *p, int output)
 {
-	static const char *const variables[] = { "REDISCLI_AUTH", "VALKEYCLI_AUTH" };
 	int null = open("/dev/null", O_RDWR | O_CLOEXEC);
 	sigset_t none;
 
@@ -29,16 +28,11 @@ static void __attribute__((noreturn)) become_program(const struct program *p, in
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
-	for (size_t i = 0; i < sizeof(variables) / sizeof(variables[0]); i++) {
-		unsetenv(variables[i]);
-		if (p->password != NULL && p->password[0] != '\0')
-			setenv(variables[i], p->password, 1);
-	}
 	if (dup2(output, STDOUT_FILENO) != -1 && dup2(null, STDIN_FILENO) != -1 &&
 	    dup2(p->drops_stderr ? null : output, STDERR_FILENO) != -1 &&
 	    (p->file == 0 ||
 	        (dup2(p->file, PASSED_FD) != -1 && fcntl(PASSED_FD, F_SETFD, 0) != -1)))
-		execvp(p->argv[0], (char *const *)p->argv);
+		execvp(p->path ?: p->argv[0], (char *const *)p->argv);
 	dprintf(STDERR_FILENO, "%s: %s\n", p->argv[0], strerror(errno));
 	_exit(NOT_EXECUTED);
 }

@@ -9,9 +9,9 @@
 
 struct program {
 	const char *const *argv;
-	int file;             /* 0: none */
-	const char *password; /* for the server's client; NULL or empty: none */
-	int limit_s;          /* 0: none */
+	const char *path; /* NULL: argv[0] is looked up in PATH */
+	int file;         /* 0: none */
+	int limit_s;      /* 0: none */
 	bool drops_stderr;
 	/* Called a few times a second. A failure ends the program. It may be NULL. */
 	const char *(*on_wait)(void *ctx);

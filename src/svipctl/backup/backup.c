@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * `svipctl backup`: has the server's client fetch a snapshot, and its checker read it. Must
- * work without svipd, replace no file, and leave none under the given name unless it is sound.
+ * `svipctl backup`: fetches a snapshot, and has the server's checker read it. Must work
+ * without svipd, replace no file, and leave none under the given name unless it is sound.
  */
 #include "backup_in.h"
 
@@ -24,21 +24,16 @@
 #define RENAME_NOREPLACE 1
 #endif
 
-enum {
-	CATCH_UP_MS = 10000, /* for a replica to reach an offset that its master has had */
-	SILENCE_MS = 60000,  /* without data, after which the server must show that it is alive */
-	CLIENT_WORDS_MAX = 24,
-};
+enum { CATCH_UP_MS = 10000 }; /* for a replica to reach an offset that its master has had */
 
 struct backup {
 	struct target target;
-	struct set_auth login; /* for the client */
-	char server[PATH_MAX]; /* the server's program */
+	struct set_auth login; /* for the transfer */
+	struct transfer transfer;
+	struct snapshot_checker checker;
 	bool is_replica;
 	char directory[PATH_MAX], part[PATH_MAX]; /* the file's, and its name while it is written */
 	int fd;
-	off_t bytes;
-	svip_ms last_sign; /* of life from the server */
 	struct snapshot snapshot;
 };
 
@@ -104,7 +99,8 @@ check_server(struct backup *b)
 		return text_of(
 		    "%s cannot be asked (%s): make sure that it runs, and that the login in svipd.conf has +info",
 		    t->name, info.why);
-	text_fit(b->server, sizeof(b->server), server_info_text(info.reply, "executable"));
+	text_fit(b->transfer.valkey_version, sizeof(b->transfer.valkey_version),
+	    server_info_text(info.reply, "valkey_version"));
 	b->is_replica = server_info_is(info.reply, "role", "slave");
 	if (server_info_is(info.reply, "loading", "1"))
 		why = text_of("%s is loading its data: try again when it has finished", t->name);
@@ -116,124 +112,46 @@ check_server(struct backup *b)
 	         progress_get_interrupts() == 0)
 		why = text_of("%s is a replica that is not in sync, because %s: " TAKE_ELSEWHERE,
 		    t->name, why);
+	why = why ?: snapshot_find_checker(server_info_text(info.reply, "executable"), &b->checker);
 	freeReplyObject(info.reply);
 	return why;
 }
 
-/* The client would go on as the default user after a wrong password. */
 static const char *
-choose_login(struct backup *b)
+log_in(struct backup *b)
 {
 	const struct target *t = &b->target;
 	const char *file = t->given->redis_password_file, *why;
-	struct conn c;
 
 	b->login = *set_redis_auth(t->set, t->instance);
-	if (file == NULL)
-		return NULL;
-	text_fit(b->login.user, sizeof(b->login.user), t->given->redis_user ?: "");
-	why = password_read_file(file, b->login.password);
-	if (why != NULL)
-		return text_of("%s: %s", markup_escape(file), why);
-	why = server_connect(&c, &b->login, &t->instance->redis);
-	conn_close(&c);
+	if (file != NULL) {
+		text_fit(b->login.user, sizeof(b->login.user), t->given->redis_user ?: "");
+		why = password_read_file(file, b->login.password);
+		if (why != NULL)
+			return text_of("%s: %s", markup_escape(file), why);
+	}
+	b->transfer.user = b->login.user[0] != '\0' ? b->login.user : "default";
+	why = server_connect(&b->transfer.conn, &b->login, &t->instance->redis);
 	if (why == NULL)
 		return NULL;
+	if (file == NULL || b->transfer.conn.failure != CONN_FINE)
+		return text_of("%s takes no further connection (%s): see that server's log",
+		    t->name, markup_escape(why));
 	return text_of(
 	    "%s refuses the user %s with the password in %s, and %s: correct that file or --redis-user",
-	    t->name, markup_escape(t->given->redis_user ?: "default"), markup_escape(file),
-	    markup_escape(why));
-}
-
-/* ---- the transfer ---- */
-
-static const char *
-watch_transfer(void *ctx)
-{
-	struct backup *b = ctx;
-	struct target_info info;
-	struct stat st;
-
-	if (progress_get_interrupts() > 0)
-		return PROGRESS_INTERRUPTED;
-	if (fstat(b->fd, &st) == 0 && st.st_size != b->bytes) {
-		b->bytes = st.st_size;
-		b->last_sign = clock_ms();
-	}
-	progress_show(b->bytes == 0
-	                  ? "waiting for the snapshot"
-	                  : text_of("receiving the snapshot: %lld MB", (long long)b->bytes / MB));
-	if (clock_ms() - b->last_sign < SILENCE_MS)
-		return NULL;
-	/* A server that writes the snapshot to its disk first may rightly take longer. */
-	info = target_read_info(&b->target, &b->target.instance->redis);
-	b->last_sign = clock_ms();
-	if (info.reply == NULL)
-		return text_of(
-		    "%s has sent nothing for %s, and does not answer (%s): " TAKE_ELSEWHERE,
-		    b->target.name, text_age(SILENCE_MS), info.why);
-	freeReplyObject(info.reply);
-	return NULL;
-}
-
-static void
-add_option(const char ***end, const char *name, const char *value)
-{
-	if (value[0] == '\0')
-		return;
-	*(*end)++ = name;
-	*(*end)++ = value;
-}
-
-static void
-list_client_options(const struct backup *b, const char **end)
-{
-	const struct svip_host *host = &b->target.instance->redis;
-	const struct set_tls *tls = &b->target.set->tls;
-
-	add_option(&end, "-h", host->name);
-	add_option(&end, "-p", text_of("%u", host->port));
-	add_option(&end, "--user", b->login.user);
-	add_option(&end, "--rdb", PROGRAM_FILE);
-	if (b->login.tls == NULL)
-		return;
-	*end++ = "--tls";
-	add_option(&end, "--cacert", tls->ca_file);
-	add_option(&end, "--cert", tls->cert_file);
-	add_option(&end, "--key", tls->key_file);
-	add_option(&end, "--sni", tls->server_name);
-}
-
-static const char *
-explain_client_failure(const struct backup *b, char *output)
-{
-	const char *last = "";
-
-	for (const char *line; (line = strsep(&output, "\r\n")) != NULL;)
-		last = line[0] != '\0' ? line : last;
-	if (strstr(last, "NOPERM") != NULL)
-		return text_of(
-		    "the user %s may not fetch a snapshot from %s: give it the permissions +sync +replconf, which let it read all data, or name another login with --redis-user and --redis-password-file",
-		    markup_escape(b->login.user[0] != '\0' ? b->login.user : "default"),
-		    b->target.name);
-	return text_of("the transfer from %s to %s has failed: the client says \"%s\"",
-	    b->target.name, markup_escape(b->directory), program_quote_line(last));
+	    t->name, markup_escape(b->transfer.user), markup_escape(file), markup_escape(why));
 }
 
 static const char *
 fetch_snapshot(struct backup *b)
 {
-	char client[PATH_MAX];
-	const char *argv[CLIENT_WORDS_MAX] = { client },
-	           *why = snapshot_find_program(b->server, "cli", client);
-	struct program p = { argv, b->fd, b->login.password, .on_wait = watch_transfer, .ctx = b };
+	const char *why;
 
-	list_client_options(b, argv + 1);
-	b->last_sign = clock_ms();
-	why = why ?: program_run(&p);
-	if (why == NULL && p.status != 0)
-		why = explain_client_failure(b, p.output);
-	free(p.output);
+	b->transfer.target = &b->target;
+	b->transfer.file = b->fd;
+	b->transfer.conn.fd = -1;
+	why = log_in(b) ?: transfer_fetch(&b->transfer);
+	conn_close(&b->transfer.conn);
 	return why;
 }
 
@@ -327,8 +245,8 @@ backup_take(const struct given *g)
 		return FAILED;
 	b.fd = -1;
 	progress_count_interrupts();
-	why = create_part(&b) ?: check_server(&b) ?: choose_login(&b) ?: fetch_snapshot(&b) ?:
-	    snapshot_check(b.server, b.fd, "the snapshot", &b.snapshot) ?: publish_file(&b);
+	why = create_part(&b) ?: check_server(&b) ?: fetch_snapshot(&b) ?:
+	    snapshot_check(&b.checker, b.fd, "the snapshot", &b.snapshot) ?: publish_file(&b);
 	if (b.fd != -1) {
 		close(b.fd);
 		(void)unlink(b.part);

@@ -3,6 +3,7 @@
  * What `svipctl backup` and `svipctl restore` share. Each file needs only those below it:
  *
  *   backup    the first command; restore_in.h has the files of the second
+ *   transfer  fetches a snapshot from the server
  *   snapshot  what the server's checker says about a file
  *   target    the master that the command is for, and its servers
  *   progress  waiting, interrupts, and the output
@@ -22,6 +23,7 @@
 #include "svipctl/shared/server.h"
 
 enum { MB = 1 << 20 };
+enum { END_MARK_BYTES = 40 }; /* of the mark that follows a snapshot in a diskless transfer */
 
 /* ---- progress.c ---- */
 
@@ -90,9 +92,30 @@ struct snapshot {
 	long long last_database;
 };
 
-/* Finds the program that belongs to this server program, such as its "cli" or "check-rdb". */
-const char *snapshot_find_program(const char *server, const char *suffix, char path[PATH_MAX]);
-/* Has the checker of this server program read a file. `name` is for messages. */
-const char *snapshot_check(const char *server, int file, const char *name, struct snapshot *);
+/* The server's program that checks snapshots. */
+struct snapshot_checker {
+	char path[PATH_MAX];
+	const char *name; /* under which it must run */
+};
+
+/* Finds the checker that belongs to this server program. */
+const char *snapshot_find_checker(const char *server, struct snapshot_checker *);
+/* Has it read a file. `name` is for messages. */
+const char *snapshot_check(
+    const struct snapshot_checker *, int file, const char *name, struct snapshot *);
+
+/* ---- transfer.c ---- */
+
+struct transfer {
+	const struct target *target;
+	struct conn conn; /* logged in as `user` */
+	const char *user;
+	char valkey_version[SVIP_NAME_MAX]; /* the server's; empty for Redis */
+	int file;
+	long long bytes; /* written so far */
+};
+
+/* Writes a snapshot of the server to the file. The connection is of no use afterwards. */
+const char *transfer_fetch(struct transfer *);
 
 #endif

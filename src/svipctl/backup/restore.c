@@ -20,9 +20,6 @@
 /* The masters share the pause, so one restore must not end it while another needs it. */
 #define LOCK_FILE "/run/svipctl-restore.lock"
 
-/* `redis-cli --rdb -` leaves the mark that ends a diskless transfer after the snapshot. */
-enum { END_MARK_BYTES = 40 };
-
 /* How far a run has come. */
 enum stage {
 	UNCHANGED,
@@ -70,13 +67,16 @@ open_backup(struct restore *r)
 static const char *
 check_backup(struct restore *r)
 {
-	const char *why = snapshot_check(r->program, r->file, r->target.file, &r->snapshot);
+	struct snapshot_checker checker;
+	const char *why = snapshot_find_checker(r->program, &checker)
+	                      ?: snapshot_check(&checker, r->file, r->target.file, &r->snapshot);
 	long long rest = checked.st_size - r->snapshot.bytes;
 
 	if (why == NULL && fnmatch("*.[0-9]*.base.rdb", r->target.file, 0) == 0)
 		return text_of(
 		    "%s is only the first part of an append-only file, and lacks all later writes: load the whole directory into a private Redis, and take a snapshot of that",
 		    markup_escape(r->target.file));
+	/* `redis-cli --rdb -` leaves that mark in the file. */
 	if (why != NULL || rest == 0 || rest == END_MARK_BYTES)
 		return why;
 	return text_of(

@@ -17,7 +17,7 @@
 /* cron's PATH lacks the place where `make install` puts a server. */
 #define USUAL_PATH "/usr/local/bin:/usr/bin:/bin"
 
-/* ---- finding a program of the server ---- */
+/* ---- finding the checker ---- */
 
 /* Returns true if only root or this user can change the file, and the directories above it. */
 static bool
@@ -37,7 +37,6 @@ is_protected(char *path)
 	return true;
 }
 
-/* The name of the program stays, because a server acts as the checker only under that name. */
 static bool
 find_beside(const char *server, const char *name, char path[PATH_MAX])
 {
@@ -66,7 +65,7 @@ find_in_path(const char *name, char path[PATH_MAX])
 }
 
 const char *
-snapshot_find_program(const char *server, const char *suffix, char path[PATH_MAX])
+snapshot_find_checker(const char *server, struct snapshot_checker *checker)
 {
 	/* Amazon Linux has the second name. */
 	static const char *const products[] = { "redis", "redis6", "valkey" };
@@ -76,15 +75,17 @@ snapshot_find_program(const char *server, const char *suffix, char path[PATH_MAX
 		if (strcmp(strrchr(server, '/') ?: "", text_of("/%s-server", products[i])) == 0)
 			product = products[i];
 	}
-	name = text_of("%s-%s", product, suffix);
-	if (find_beside(server, name, path) || find_in_path(name, path))
+	name = text_of("%s-check-rdb", product);
+	/* The checker is the server's program, and under any other name it acts as a server. */
+	checker->name = strcmp(product, "valkey") == 0 ? "valkey-check-rdb" : "redis-check-rdb";
+	if (find_beside(server, name, checker->path) || find_in_path(name, checker->path))
 		return NULL;
 	return text_of(
 	    "%s is neither in PATH, nor beside the server in a directory that only root can change: install it in the server's version, or add its directory to PATH",
 	    name);
 }
 
-/* ---- the checker ---- */
+/* ---- its report ---- */
 
 static const char *
 show_checking(void *began)
@@ -139,24 +140,25 @@ explain_rejection(const char *checker, const char *name, const char *report)
 }
 
 const char *
-snapshot_check(const char *server, int file, const char *name, struct snapshot *s)
+snapshot_check(
+    const struct snapshot_checker *checker, int file, const char *name, struct snapshot *s)
 {
-	char checker[PATH_MAX];
 	svip_ms began = clock_ms();
-	struct program p = { .argv = (const char *[]){ checker, PROGRAM_FILE, NULL },
+	struct program p = { .argv = (const char *[]){ checker->name, PROGRAM_FILE, NULL },
+		.path = checker->path,
 		.file = file,
 		.on_wait = show_checking,
 		.ctx = &began };
-	const char *why = snapshot_find_program(server, "check-rdb", checker) ?: program_run(&p);
+	const char *why = program_run(&p);
 
 	if (why != NULL)
 		return why;
 	if (p.status != 0)
-		why = explain_rejection(checker, name, p.output);
+		why = explain_rejection(checker->path, name, p.output);
 	read_report(p.output, s);
 	free(p.output);
 	if (why == NULL && (s->bytes <= 0 || s->keys == -1))
-		why = text_of("%s does not say how much of %s it has read", markup_escape(checker),
-		    markup_escape(name));
+		why = text_of("%s does not say how much of %s it has read",
+		    markup_escape(checker->path), markup_escape(name));
 	return why;
 }

@@ -7,12 +7,16 @@ import pty
 import shutil
 import signal
 import subprocess
+from pathlib import Path
 
+import cluster
 import pytest
 from automatic import break_replication, call, info
 from certificates import SERVER, secure
 from cluster import REPO, SENTINEL_PORT, Instance, program, server
 from netns import eventually
+from resp import RespError
+from servers import built
 
 
 def begin_backup(c, name, *args, before="", **options):
@@ -154,13 +158,13 @@ def test_a_backup_that_is_cut_short_leaves_no_file(make_cluster):
     assert "has failed" in refusal(c, "h1", "x", before="mount -t tmpfs -o size=64k none .; cd $PWD")
 
     call(c, "h1", "CONFIG", "SET", "rdb-key-save-delay", "1000000")
-    for interfere in (lambda process: process.send_signal(signal.SIGTERM),
-                      lambda process: call(c, "h1", "CLIENT", "KILL", "TYPE", "replica"),
-                      lambda process: (c.backups / "x").write_text("somebody's")):
+    for cause, interfere in ((b"interrupted", lambda process: process.send_signal(signal.SIGTERM)),
+                             (b"that server's log", lambda process: call(c, "h1", "CLIENT", "KILL", "TYPE", "replica")),
+                             (b"x exists", lambda process: (c.backups / "x").write_text("somebody's"))):
         eventually(lambda: info(c, "h1")["rdb_bgsave_in_progress"] == "0", "no snapshot is under way")
         keyboard, terminal = pty.openpty()
         process = begin_backup(c, "h1", "x", stderr=terminal)
-        eventually(lambda: "port=0," in call(c, "h1", "INFO", "replication"), "the transfer has begun")
+        eventually(lambda: "port=-1," in call(c, "h1", "INFO", "replication"), "the transfer has begun")
         shown = b""
         while b" the snapshot" not in shown:
             shown += os.read(keyboard, 4096)
@@ -169,6 +173,67 @@ def test_a_backup_that_is_cut_short_leaves_no_file(make_cluster):
         while b"No backup was saved" not in shown:
             shown += os.read(keyboard, 4096)
         assert process.communicate()[0] == "" and process.returncode == 1
+        assert cause in shown
         os.close(keyboard)
         assert [file.read_text() for file in c.backups.iterdir()] in ([], ["somebody's"])
     assert (c.backups / "x").read_text() == "somebody's"
+
+
+def test_a_backup_on_the_masters_host_leaves_no_replica_in_sentinel(make_cluster):
+    c = start(make_cluster)
+    call(c, "h1", "CONFIG", "SET", "repl-diskless-sync", "yes")
+    call(c, "h1", "CONFIG", "SET", "repl-diskless-sync-delay", "600")
+    process = begin_backup(c, "h1", "x")
+    eventually(lambda: info(c, "h1")["connected_slaves"] == "2", "the backup waits for its snapshot")
+    with c.redis("h2", SENTINEL_PORT) as sentinel:
+        sentinel.call("SENTINEL", "RESET", "mymaster")  # It asks the master again at once.
+        eventually(lambda: sentinel.call("SENTINEL", "REPLICAS", "mymaster"), "Sentinel has asked", patience=30)
+        assert len(sentinel.call("SENTINEL", "REPLICAS", "mymaster")) == 1
+    call(c, "h1", "CONFIG", "SET", "repl-diskless-sync-delay", "0")
+    assert process.communicate(timeout=60)[0].startswith("saved 1 key ")
+
+
+EVERY_TYPE = ["SET string text", "SET number 12 EX 9000", "RPUSH list a 1", "SADD numbers 1 2", "SADD set a b",
+              "ZADD sorted 1.5 a", "HSET hash a 1", "PFADD estimate a", "XADD stream 1-1 a 1",
+              "XGROUP CREATE stream group 0", "XREADGROUP GROUP group reader STREAMS stream >",
+              "HSET fields a 1 b 2", "HEXPIRE fields 9000 FIELDS 1 a", "VADD vectors VALUES 2 1 2 a", "ARSET array 5 a"]
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("build", ["redis-6.2", "packaged", "redis-8.8", "valkey-9.1"])
+def test_every_type_of_data_is_saved_with_both_kinds_of_transfer(make_cluster, monkeypatch, build):
+    if build != "packaged":
+        monkeypatch.setenv("PATH", f"{built(f'servers/{build}/bin')}:{os.environ['PATH']}")
+    c = start(make_cluster, redis="repl-diskless-sync-delay 0\n")
+    with c.redis("h1") as master:
+        for command in EVERY_TYPE:
+            try:
+                master.call(*command.split())
+            except RespError as error:
+                assert "unknown command" in str(error)
+        keys = master.call("DBSIZE")
+    for diskless in "yes", "no":
+        for name in c.nodes:
+            call(c, name, "CONFIG", "SET", "repl-diskless-sync", diskless)
+            result = back_up(c, name, file := f"{name}-{diskless}")
+            assert (result.get("keys"), result.get("bytes")) == (keys, (c.backups / file).stat().st_size), result
+
+
+def start_from_copies(make_cluster, monkeypatch, product):
+    """The servers run from the directory c.programs, under the names of this product."""
+    c = make_cluster(start=False, probe=False, hosts=2)
+    c.programs = c.dir / "programs"
+    c.programs.mkdir()
+    for part in "server", "check-rdb":
+        shutil.copy(shutil.which(server(part)), c.programs / f"{product}-{part}")
+    monkeypatch.setenv("LD_LIBRARY_PATH", str(Path(shutil.which(server("server"))).resolve().parents[1] / "lib"))
+    monkeypatch.setattr(cluster, "server", lambda part: str(c.programs / f"{product}-{part}"))
+    c.start_redis("h1")
+    eventually(lambda: "Ready to accept" in c.hosts["h1"].log("redis-6379"), "Redis runs")
+    return c
+
+
+@pytest.mark.root
+def test_the_checker_works_under_the_names_of_amazon_linux(make_cluster, monkeypatch):
+    c = start_from_copies(make_cluster, monkeypatch, "redis6")
+    assert back_up(c, "h1", "x")["ok"]
