@@ -19,19 +19,23 @@
 
 /* ---- finding the checker ---- */
 
-/* Returns true if only root or this user can change the file, and the directories above it. */
+/*
+ * Returns true if only root or this user can change the file or directory, and those above it. In a
+ * sticky directory such as /tmp, others cannot replace an entry, but they can add one.
+ */
 static bool
 is_protected(char *path)
 {
-	for (char *slash; (slash = strrchr(path, '/')) != NULL; *slash = '\0') {
+	bool is_above = false;
+
+	for (char *slash; (slash = strrchr(path, '/')) != NULL; *slash = '\0', is_above = true) {
 		struct stat st;
 		mode_t foreign;
 
 		if (stat(path, &st) == -1 || (st.st_uid != 0 && st.st_uid != geteuid()))
 			return false;
 		foreign = st.st_gid == 0 ? S_IWOTH : S_IWOTH | S_IWGRP;
-		if ((st.st_mode & foreign) != 0 &&
-		    !(S_ISDIR(st.st_mode) && (st.st_mode & S_ISVTX) != 0))
+		if ((st.st_mode & foreign) != 0 && !(is_above && (st.st_mode & S_ISVTX) != 0))
 			return false;
 	}
 	return true;

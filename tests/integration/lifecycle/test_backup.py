@@ -237,3 +237,14 @@ def start_from_copies(make_cluster, monkeypatch, product):
 def test_the_checker_works_under_the_names_of_amazon_linux(make_cluster, monkeypatch):
     c = start_from_copies(make_cluster, monkeypatch, "redis6")
     assert back_up(c, "h1", "x")["ok"]
+
+
+@pytest.mark.root
+def test_no_checker_is_taken_from_a_directory_in_which_others_can_make_links(make_cluster, monkeypatch):
+    product = server("server").split("-")[0]
+    c = start_from_copies(make_cluster, monkeypatch, product)
+    c.programs.chmod(0o1777)
+    (link := c.programs / f"{product}-check-rdb").unlink()
+    link.symlink_to(shutil.which("false"))
+    os.lchown(link, 65534, 65534)
+    assert back_up(c, "h1", "x")["ok"]
