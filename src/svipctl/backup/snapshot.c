@@ -116,8 +116,11 @@ read_number(const char *line, const char *label, const char *rest, long long *nu
 }
 
 static void
-read_report(char *lines, struct snapshot *s)
+read_report(char *lines, int file, struct snapshot *s)
 {
+	bool is_compressed = strstr(lines, "\n[logical offset ") != NULL;
+	struct stat st;
+
 	*s = (struct snapshot){ .bytes = -1, .keys = -1 };
 	for (char *line; (line = strsep(&lines, "\n")) != NULL;) {
 		long long database;
@@ -129,6 +132,9 @@ read_report(char *lines, struct snapshot *s)
 		    database > s->last_database)
 			s->last_database = database;
 	}
+	/* Valkey 9.2 can compress a whole file. The offsets are then not those in the file. */
+	if (is_compressed && s->bytes > 0)
+		s->bytes = fstat(file, &st) == 0 ? st.st_size : -1;
 }
 
 static const char *
@@ -159,7 +165,7 @@ snapshot_check(
 		return why;
 	if (p.status != 0)
 		why = explain_rejection(checker->path, name, p.output);
-	read_report(p.output, s);
+	read_report(p.output, file, s);
 	free(p.output);
 	if (why == NULL && (s->bytes <= 0 || s->keys == -1))
 		why = text_of("%s does not say how much of %s it has read",
