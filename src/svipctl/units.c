@@ -121,6 +121,12 @@ units_begin_job(const char *verb, const char *name)
 }
 
 bool
+units_is_stopped(const char *state)
+{
+	return strcmp(state, "inactive") == 0 || strcmp(state, "failed") == 0;
+}
+
+bool
 units_lacks_recommendation(const json_t *unit, enum recommendation_unit_key key)
 {
 	const struct recommendation_unit *rule = recommendation_get_unit(key);

@@ -57,6 +57,9 @@ enum units_keeper units_find_keeper(const json_t *units, const json_t *server);
 /* Returns a predicate such as "has stopped". */
 const char *units_describe_keeper(enum units_keeper);
 
+/* Returns true if a unit with this ActiveState has no process, and is not starting or stopping. */
+bool units_is_stopped(const char *state);
+
 /* Returns true if the unit is known to lack this recommended setting. */
 bool units_lacks_recommendation(const json_t *unit, enum recommendation_unit_key);
 

@@ -67,6 +67,10 @@ struct target_info {
 /* Asks one of the master's servers, over a new connection and with svipd's login. */
 struct target_info target_read_info(const struct target *, const struct svip_host *);
 long long target_count_keys(const redisReply *);
+/* Returns a setting of this host's Redis from text_of(), or `otherwise` if it does not say. */
+const char *target_get_setting(const struct target *, const char *name, const char *otherwise);
+/* Sends that Redis a command whose reply matters only if it is an error. */
+const char *target_send_command(const struct target *, const char *format, ...);
 
 /* Sends a command to the local svipd. The caller frees the answer. */
 json_t *target_ask_svipd(const struct target *, const char *line);

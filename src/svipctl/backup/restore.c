@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * `svipctl restore`: checks everything, asks, and restarts the master's Redis with a backup. Must
- * change nothing without the operator's consent, and after a failure must say how it leaves things.
+ * change nothing without the operator's consent.
  */
 #include "restore_in.h"
 
@@ -9,31 +9,15 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "svipctl/field.h"
 #include "util/text.h"
 
 /* The masters share the pause, so one restore must not end it while another needs it. */
 #define LOCK_FILE "/run/svipctl-restore.lock"
 
-/* How far a run has come. */
-enum stage {
-	UNCHANGED,
-	STOPPING,  /* the unit has been told to stop */
-	STOPPED,   /* with its old files */
-	RESTARTED, /* with its old files */
-	MIXED,     /* stopped, and only some files have been moved */
-	SWAPPED,   /* the backup is in place, but not known to be loaded */
-	LOADED,
-	REPLACED, /* the master has moved to another host */
-	RESTORED,
-};
-
-static enum stage stage;
 static bool has_paused;     /* this run has asked for the pause */
 static struct stat checked; /* the backup, as it was before the checker read it */
 
@@ -137,47 +121,6 @@ check_again(struct restore *r)
 	return why ?: check_fit(r);
 }
 
-/* ---- the plan ---- */
-
-static const char *
-name_old_directory(const struct restore *r)
-{
-	return markup_escape(text_of("%s/%s", r->layout.directory, r->old));
-}
-
-static void
-print_plan(const struct restore *r)
-{
-	static const char *const pauses[] = {
-		[PAUSE_UNNEEDED] = "auto-failover is off",
-		[PAUSE_OPERATORS] = "auto-failover is paused, and stays so",
-		[PAUSE_EARLIER] =
-		    "an unfinished restore has paused auto-failover, and this one resumes it",
-		[PAUSE_TO_BEGIN] = "auto-failover is paused meanwhile",
-	};
-	const struct target *t = &r->target;
-	const struct snapshot *s = &r->snapshot;
-
-	progress_say(t->given, "master:   ",
-	    text_of("%s, %s (%s), which %s", t->instance->name, t->name, r->unit,
-	        r->has_data ? text_of("has %s", progress_count(r->keys_before, "key"))
-	                    : "is down or loading"));
-	progress_say(t->given, "backup:   ",
-	    text_of("%s, which has %s%s", markup_escape(t->file), progress_count(s->keys, "key"),
-	        s->expired_keys > 0
-	            ? text_of(", of which %lld will be dropped as expired", s->expired_keys)
-	            : ""));
-	progress_say(t->given, "old data: ",
-	    text_of(r->has_data
-	                ? "stays in %s"
-	                : "this host's files stay in %s, but what only the replicas have is lost",
-	        name_old_directory(r)));
-	progress_say(t->given, "effect:   ",
-	    text_of(
-	        "this Redis restarts, and its clients wait; its replicas lose their data, and copy the backup; %s",
-	        pauses[r->pause]));
-}
-
 static bool
 is_confirmed(const struct restore *r)
 {
@@ -215,11 +158,11 @@ stop_server(struct restore *r)
 	struct timespec before = restore_files_date_snapshot(r), after;
 	const char *why;
 
-	stage = STOPPING;
-	why = restore_server_stop(r);
+	r->stage = STOPPING;
+	why = restore_stop_server(r);
 	if (why != NULL)
 		return why;
-	stage = STOPPED;
+	r->stage = STOPPED;
 	after = restore_files_date_snapshot(r);
 	if (!r->has_data || after.tv_sec != before.tv_sec || after.tv_nsec != before.tv_nsec)
 		return NULL;
@@ -234,9 +177,9 @@ swap_files(struct restore *r)
 	const char *why = restore_files_swap(r);
 
 	if (why == NULL)
-		stage = SWAPPED;
+		r->stage = SWAPPED;
 	else if (r->n_old > 0)
-		stage = MIXED;
+		r->stage = MIXED;
 	return why;
 }
 
@@ -244,24 +187,24 @@ swap_files(struct restore *r)
 static void
 undo_swap(struct restore *r)
 {
-	if (restore_server_stop(r) != NULL)
+	if (restore_stop_server(r) != NULL)
 		return;
-	stage = restore_files_swap_back(r) == NULL ? STOPPED : MIXED;
+	r->stage = restore_files_swap_back(r) == NULL ? STOPPED : MIXED;
 	/* svipd must be free to replace this Redis if it fails again. */
-	if (stage == STOPPED && r->has_data && end_pause(r) == NULL &&
-	    restore_server_start(r) == NULL)
-		stage = RESTARTED;
+	if (r->stage == STOPPED && r->has_data && end_pause(r) == NULL &&
+	    restore_stop_start_again(r) == NULL)
+		r->stage = RESTARTED;
 }
 
 static const char *
 load_backup(struct restore *r)
 {
 	static char kept[TEXT_MAX];
-	const char *why = restore_server_start(r);
+	const char *why = restore_stop_start_again(r);
 	enum restore_load result = why == NULL ? restore_proof_await_load(r, &why) : LOAD_FAILED;
 
 	if (result == LOAD_DONE) {
-		stage = LOADED;
+		r->stage = LOADED;
 		progress_say(
 		    r->target.given, "loaded:   ", text_of("%s has the backup", r->target.name));
 		return NULL;
@@ -283,12 +226,12 @@ run_steps(struct restore *r)
 {
 	const char *why = check_again(r) ?: restore_files_copy(r) ?: check_again(r);
 
-	why = why ?: check_interrupts() ?: begin_pause(r) ?: restore_server_prepare_stop(r);
+	why = why ?: check_interrupts() ?: begin_pause(r) ?: restore_save_prepare_stop(r);
 	why = why ?: stop_server(r) ?: swap_files(r);
 	why = why ?: load_backup(r) ?: restore_proof_await_replicas(r);
 	if (why != NULL)
 		return why;
-	stage = RESTORED;
+	r->stage = RESTORED;
 	restore_cluster_read_pause(r);
 	if (r->persists_nothing)
 		restore_files_remove_snapshot(r);
@@ -303,128 +246,14 @@ clean_up(struct restore *r)
 
 	restore_files_remove_copy(r);
 	restore_cluster_read_pause(r);
-	if (stage != UNCHANGED && stage != RESTORED &&
+	if (r->stage != UNCHANGED && r->stage != RESTORED &&
 	    target_find_master(&r->target, &master) == MASTER_ELSEWHERE)
-		stage = REPLACED;
-	if (stage == REPLACED || (stage <= STOPPED && has_paused))
+		r->stage = REPLACED;
+	if (r->stage == REPLACED || (r->stage <= STOPPED && has_paused))
 		(void)end_pause(r);
 }
 
-/* ---- the result ---- */
-
-static const char *
-describe_data(const struct restore *r)
-{
-	switch (stage) {
-	case UNCHANGED:
-		break;
-	case STOPPING:
-		return text_of(
-		    "No file was replaced. %s has been told to stop, and will not start again by itself.",
-		    r->unit);
-	case STOPPED:
-		return text_of(
-		    "Nothing was restored. %s is stopped, and has its old files.", r->unit);
-	case RESTARTED:
-		return text_of(
-		    "Nothing was restored. %s is starting again with its old files.", r->unit);
-	case MIXED:
-		return text_of(
-		    "%s is stopped, and must not be started by hand, because it lacks some of its files. Run this command again to finish the restore.",
-		    r->unit);
-	case SWAPPED:
-		return "The backup is in place of Redis' files, but is not known to be loaded. Run this command again to finish the restore.";
-	case LOADED:
-		return "This Redis has loaded the backup, but the other hosts may still have the old data. Run this command again to finish the restore.";
-	case REPLACED:
-		return "Another host has the master now, and that may have the old data.";
-	case RESTORED:
-		return "The data is restored.";
-	}
-	return "No data was changed.";
-}
-
-static const char *
-describe_pause(const struct restore *r)
-{
-	if (!r->is_paused)
-		return "";
-	if (stage == SWAPPED || stage == LOADED)
-		return " auto-failover stays paused, because svipd could otherwise undo the restore.";
-	return " auto-failover is still paused; this ends the pause: «svipctl auto-failover resume».";
-}
-
-static json_t *
-list_replicas(const struct restore *r)
-{
-	json_t *list = json_array();
-	const json_t *replica;
-	const char *address;
-
-	json_object_foreach(r->replicas, address, replica)
-		json_array_append_new(list, json_pack("{s:s, s:b}", "address", address, "copied",
-		                                field_true(replica, "copied")));
-	return list;
-}
-
-static json_t *
-describe_result(const struct restore *r)
-{
-	bool is_planned = r->old[0] != '\0';
-
-	return json_pack("{s:b, s:s?, s:o?, s:o?, s:s?, s:b, s:o}", "restored", stage == RESTORED,
-	    "unit", r->unit[0] != '\0' ? r->unit : NULL, "keys",
-	    is_planned ? json_integer(r->snapshot.keys) : NULL, "keys_before",
-	    r->has_data ? json_integer(r->keys_before) : NULL, "old_files",
-	    r->n_old > 0 || (is_planned && r->target.given->dry_run) ? name_old_directory(r) : NULL,
-	    "paused", r->is_paused, "replicas", list_replicas(r));
-}
-
-static int
-report_failure(const struct restore *r, const char *why)
-{
-	const char *state = text_of("%s%s%s", describe_data(r),
-	    r->n_old > 0 ? text_of(" The old files are in %s.", name_old_directory(r)) : "",
-	    describe_pause(r));
-	json_t *result;
-
-	progress_clear();
-	if (!r->target.given->json) {
-		warnx("%s", markup_plain(why));
-		warnx("%s", markup_plain(state));
-		return FAILED;
-	}
-	result = json_pack("{s:b, s:s, s:s, s:s}", "ok", false, "error", "failed", "message",
-	    markup_plain(why), "state", markup_plain(state));
-	json_object_update_new(result, describe_result(r));
-	target_print_result(&r->target, result);
-	return FAILED;
-}
-
-static void
-print_success(const struct restore *r)
-{
-	const struct given *g = r->target.given;
-	const json_t *replica;
-	const char *address;
-
-	json_object_foreach(r->replicas, address, replica)
-		progress_say(g, "replica:  ",
-		    text_of("%s %s", address,
-		        field_true(replica, "copied")
-		            ? "has the backup"
-		            : "cannot be reached, and keeps its old data until it reaches this master"));
-	if (r->evicted_keys > 0)
-		progress_say(g, "note:     ",
-		    text_of("Redis has already evicted %s, because of maxmemory",
-		        progress_count(r->evicted_keys, "key")));
-	if (r->is_paused)
-		progress_say(g, "note:     ",
-		    "auto-failover is paused, as it was before; this ends the pause: «svipctl auto-failover resume»");
-	progress_say(g, "restored: ",
-	    text_of(
-	        "%s has the data of %s", r->target.instance->name, markup_escape(r->target.file)));
-}
+/* ---- the command ---- */
 
 static int
 run_command(struct restore *r)
@@ -434,8 +263,8 @@ run_command(struct restore *r)
 
 	why = why ?: check_backup(r) ?: check_fit(r);
 	if (why != NULL)
-		return report_failure(r, why);
-	print_plan(r);
+		return restore_report_failure(r, why);
+	restore_report_plan(r);
 	if (is_confirmed(r)) {
 		progress_count_interrupts();
 		why = run_steps(r);
@@ -443,16 +272,10 @@ run_command(struct restore *r)
 	if (why != NULL) {
 		text_fit(kept, sizeof(kept), why);
 		clean_up(r);
-		return report_failure(r, kept);
+		return restore_report_failure(r, kept);
 	}
-	progress_clear();
-	if (r->target.given->json)
-		target_print_result(&r->target, describe_result(r));
-	else if (stage == RESTORED)
-		print_success(r);
-	else
-		printf("Nothing was changed.\n");
-	return stage == RESTORED ? DONE : UNFINISHED;
+	restore_report_end(r);
+	return r->stage == RESTORED ? DONE : UNFINISHED;
 }
 
 int

@@ -2,9 +2,12 @@
 /*
  * What the files of `svipctl restore` share. Each needs only those below it, and backup_in.h:
  *
- *   restore          the command: its plan, its steps, and what it says after a failure
+ *   restore          the command: its checks and its steps
+ *   restore_report   its plan, its result, and what it says after a failure
  *   restore_proof    whether Redis has loaded the file, and the replicas have copied it
- *   restore_server   the Redis before the restore: its unit and settings; stopping and starting it
+ *   restore_save     the snapshots that Redis writes during a restore
+ *   restore_stop     stops and starts Redis' unit
+ *   restore_server   the Redis before the restore: its unit and settings
  *   restore_files    the files in Redis' directory
  *   restore_cluster  whether svipd allows a restore here, and the pause of auto-failover
  *
@@ -28,10 +31,24 @@ struct restore_layout {
 	struct local_user user;
 };
 
+/* How far a run has come. */
+enum restore_stage {
+	UNCHANGED,
+	STOPPING,  /* the unit has been told to stop */
+	STOPPED,   /* with its old files */
+	RESTARTED, /* with its old files */
+	MIXED,     /* stopped, and only some files have been moved */
+	SWAPPED,   /* the backup is in place, but not known to be loaded */
+	LOADED,
+	REPLACED, /* the master has moved to another host */
+	RESTORED,
+};
+
 struct restore {
 	struct target target;
 	int file; /* the backup */
 	struct snapshot snapshot;
+	enum restore_stage stage;
 
 	/* restore_server.c */
 	char unit[NAME_MAX + 1];
@@ -98,14 +115,20 @@ const char *restore_files_set_mark(const struct restore *, bool present);
 const char *restore_server_inspect(struct restore *);
 /* Fails if a running Redis names other files than the layout has. */
 const char *restore_server_compare_files(const struct restore *, const redisReply *info);
-/* Waits until Redis can stop, and makes it save its data when it does. */
-const char *restore_server_prepare_stop(struct restore *);
-/* Stops Redis. It takes two interrupts to end this wait, because clients have no master by then. */
-const char *restore_server_stop(const struct restore *);
-/* Only begins the start. */
-const char *restore_server_start(const struct restore *);
 /* Returns a property of the unit as it is now, from text_of(); "" if it is unknown. */
 const char *restore_server_read_unit(const struct restore *, const char *property);
+
+/* ---- restore_stop.c ---- */
+
+/* Stops Redis. It takes two interrupts to end this wait, because clients have no master by then. */
+const char *restore_stop_server(const struct restore *);
+/* Only begins the start. */
+const char *restore_stop_start_again(const struct restore *);
+
+/* ---- restore_save.c ---- */
+
+/* Waits until Redis can stop, and makes it save its data when it does. */
+const char *restore_save_prepare_stop(struct restore *);
 
 /* ---- restore_proof.c ---- */
 
@@ -115,5 +138,13 @@ enum restore_load { LOAD_DONE, LOAD_FAILED, LOAD_UNKNOWN };
 enum restore_load restore_proof_await_load(struct restore *, const char **why);
 /* Waits until the Sentinels confirm this master, and the running replicas have copied it. */
 const char *restore_proof_await_replicas(struct restore *);
+
+/* ---- restore_report.c ---- */
+
+void restore_report_plan(const struct restore *);
+/* Returns the exit status. */
+int restore_report_failure(const struct restore *, const char *why);
+/* Reports a success, or that nothing was changed. */
+void restore_report_end(const struct restore *);
 
 #endif

@@ -1,18 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Finds the unit of the local Redis, and the files that its next start will load. Stops and starts
- * that unit. Must fail unless it is sure which unit and which files those are.
+ * Finds the unit of the local Redis, and the files that its next start will load. Must fail unless
+ * it is sure which unit and which files those are.
  */
 #include "restore_in.h"
 
-#include <errno.h>
 #include <grp.h>
 #include <pwd.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "os/clock.h"
 #include "os/same_file.h"
 #include "svipctl/field.h"
 #include "svipctl/redis_file.h"
@@ -21,22 +18,8 @@
 #include "util/text.h"
 
 #define BY_HAND "follow \"Restore without systemd\" in OPERATE.md"
-/* A save point that is never reached. It only makes Redis save when it stops. */
-#define SAVE_AT_STOP "2000000000 2000000000"
-
-enum {
-	REWRITE_LIMIT_MS = 600000,
-	/* Redis answers for up to shutdown-timeout, 10 s by default, while replicas catch up. */
-	REFUSAL_MS = 20000,
-};
 
 /* ---- what a start would read ---- */
-
-static bool
-is_stopped(const char *state)
-{
-	return strcmp(state, "inactive") == 0 || strcmp(state, "failed") == 0;
-}
 
 /* Copies the unit's redis.conf. Returns false if its own program is no Redis with such a file. */
 static bool
@@ -90,7 +73,7 @@ find_silent_unit(const struct restore *r, json_t *units, const json_t **found)
 
 	json_object_foreach(units, name, unit) {
 		bool is_wanted = !field_is(unit, "WantedBy", "") ||
-		                 !is_stopped(field_text(unit, "ActiveState", ""));
+		                 !units_is_stopped(field_text(unit, "ActiveState", ""));
 
 		if ((is_wanted || t->given->unit != NULL) && would_listen(t, unit)) {
 			*found = unit;
@@ -213,44 +196,6 @@ restore_server_read_unit(const struct restore *r, const char *property)
 
 /* ---- the running Redis ---- */
 
-static const char *
-connect_server(const struct restore *r, struct conn *c)
-{
-	const struct target *t = &r->target;
-
-	return server_connect(c, set_redis_auth(t->set, t->instance), &t->instance->redis);
-}
-
-/* Returns a setting from text_of(), or `otherwise` if Redis lacks it or does not say. */
-static const char *
-read_running(const struct restore *r, const char *name, const char *otherwise)
-{
-	const char *value = NULL;
-	struct conn c;
-
-	if (connect_server(r, &c) == NULL)
-		(void)server_get_setting(&c, name, &value);
-	conn_close(&c);
-	return value ?: otherwise;
-}
-
-static const char *
-set_running(const struct restore *r, const char *name, const char *value)
-{
-	struct conn c;
-	const char *why = connect_server(r, &c);
-	redisReply *reply = conn_command(&c, "CONFIG SET %s %s", name, value);
-
-	why = why ?: server_check_reply(&c, reply);
-	freeReplyObject(reply);
-	conn_close(&c);
-	if (why == NULL)
-		return NULL;
-	return text_of(
-	    "%s would lose its present data when it stops, and its setting %s cannot be changed, because %s: give the login in svipd.conf '+config|set'; " RESTORE_AGAIN,
-	    r->target.name, name, markup_escape(why));
-}
-
 const char *
 restore_server_compare_files(const struct restore *r, const redisReply *info)
 {
@@ -266,7 +211,8 @@ restore_server_compare_files(const struct restore *r, const redisReply *info)
 	    server_info_is(info, "aof_enabled", "1") != l->has_aof)
 		differs = "appendonly";
 	for (size_t i = 0; i < sizeof(settings) / sizeof(settings[0]); i++) {
-		if (strcmp(read_running(r, settings[i][0], settings[i][1]), settings[i][1]) != 0)
+		if (strcmp(target_get_setting(&r->target, settings[i][0], settings[i][1]),
+		        settings[i][1]) != 0)
 			differs = settings[i][0];
 	}
 	if (differs == NULL)
@@ -292,8 +238,9 @@ inspect_running(struct restore *r, json_t *units, const redisReply *info)
 	r->has_data = server_info_is(info, "loading", "0");
 	r->keys_before = target_count_keys(info);
 	r->memory = server_info_number(info, "used_memory_dataset");
-	r->saves_at_stop = read_running(r, "save", r->saves_at_stop ? "yes" : "")[0] != '\0' &&
-	                   strstr(read_running(r, "shutdown-on-sigterm", ""), "nosave") == NULL;
+	r->saves_at_stop =
+	    target_get_setting(&r->target, "save", r->saves_at_stop ? "yes" : "")[0] != '\0' &&
+	    strstr(target_get_setting(&r->target, "shutdown-on-sigterm", ""), "nosave") == NULL;
 	return NULL;
 }
 
@@ -339,92 +286,4 @@ restore_server_inspect(struct restore *r)
 	freeReplyObject(info.reply);
 	json_decref(units);
 	return why;
-}
-
-/* ---- stopping and starting ---- */
-
-/* Redis ignores a stop while it writes its first append-only file, as it does after a promotion. */
-static const char *
-await_rewrite(const struct restore *r)
-{
-	svip_ms deadline = clock_ms() + REWRITE_LIMIT_MS;
-
-	do {
-		struct target_info info = target_read_info(&r->target, &r->target.instance->redis);
-		bool is_rewriting = server_info_is(info.reply, "aof_rewrite_in_progress", "1") ||
-		                    server_info_is(info.reply, "aof_rewrite_scheduled", "1");
-
-		freeReplyObject(info.reply);
-		if (!is_rewriting)
-			return NULL;
-		progress_show("waiting until Redis has rewritten its append-only file");
-		if (progress_wait() > 0)
-			return PROGRESS_INTERRUPTED;
-	} while (clock_ms() < deadline);
-	return text_of(
-	    "%s does not finish rewriting its append-only file: see its log; " RESTORE_AGAIN,
-	    r->target.name);
-}
-
-const char *
-restore_server_prepare_stop(struct restore *r)
-{
-	const char *why;
-
-	if (!r->has_data)
-		return NULL;
-	/* An append-only file may be damaged or missing, so the old data always gets a snapshot. */
-	why = r->layout.has_aof ? await_rewrite(r) : NULL;
-	if (why != NULL || r->saves_at_stop)
-		return why;
-	if (read_running(r, "shutdown-on-sigterm", NULL) != NULL)
-		return set_running(r, "shutdown-on-sigterm", "save");
-	return set_running(r, "save", SAVE_AT_STOP);
-}
-
-/* Redis goes on if it cannot save, and systemd may wait for it without end. */
-static bool
-refuses_to_stop(const struct restore *r)
-{
-	struct target_info info = target_read_info(&r->target, &r->target.instance->redis);
-	bool refuses =
-	    info.reply != NULL && server_info_number(info.reply, "shutdown_in_milliseconds") <= 0;
-
-	freeReplyObject(info.reply);
-	return refuses;
-}
-
-const char *
-restore_server_stop(const struct restore *r)
-{
-	svip_ms began = clock_ms();
-	const char *why;
-
-	/* systemd sends its signal only once for a stop, which an earlier run may have begun. */
-	if (strcmp(restore_server_read_unit(r, "ActiveState"), "deactivating") == 0) {
-		pid_t pid = (pid_t)atoi(restore_server_read_unit(r, "MainPID"));
-
-		if (pid > 0)
-			(void)kill(pid, SIGTERM);
-	}
-	why = units_begin_job("stop", r->unit);
-	while (why == NULL && !is_stopped(restore_server_read_unit(r, "ActiveState"))) {
-		progress_show(text_of("stopping Redis: %s%s", text_age(clock_ms() - began),
-		    progress_get_interrupts() > 0 ? "; interrupt again to leave it stopped" : ""));
-		if (progress_wait() > 1)
-			why = PROGRESS_INTERRUPTED;
-		else if (clock_ms() - began > REFUSAL_MS && refuses_to_stop(r))
-			why = text_of(
-			    "%s refuses to stop, as it does if it cannot save its data: correct what its log says; " RESTORE_AGAIN,
-			    r->target.name);
-	}
-	return why;
-}
-
-/* A unit that has failed too often starts only after a reset. */
-const char *
-restore_server_start(const struct restore *r)
-{
-	(void)units_control("reset-failed", r->unit);
-	return units_begin_job("start", r->unit);
 }

@@ -91,6 +91,41 @@ target_read_info(const struct target *t, const struct svip_host *host)
 	return info;
 }
 
+static const char *
+connect_own(const struct target *t, struct conn *c)
+{
+	return server_connect(c, set_redis_auth(t->set, t->instance), &t->instance->redis);
+}
+
+const char *
+target_get_setting(const struct target *t, const char *name, const char *otherwise)
+{
+	const char *value = NULL;
+	struct conn c;
+
+	if (connect_own(t, &c) == NULL)
+		(void)server_get_setting(&c, name, &value);
+	conn_close(&c);
+	return value ?: otherwise;
+}
+
+const char *
+target_send_command(const struct target *t, const char *format, ...)
+{
+	struct conn c;
+	const char *why = connect_own(t, &c);
+	redisReply *reply;
+	va_list args;
+
+	va_start(args, format);
+	reply = conn_vcommand(&c, format, args);
+	va_end(args);
+	why = why ?: server_check_reply(&c, reply);
+	freeReplyObject(reply);
+	conn_close(&c);
+	return why;
+}
+
 /* Each database that has keys has a line such as "db0:keys=5,expires=0,avg_ttl=0". */
 long long
 target_count_keys(const redisReply *info)

@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Tells the operator what a restore will do, and how it has ended. Must change nothing, and after a
+ * failure must say how things are left.
+ */
+#include "restore_in.h"
+
+#include <err.h>
+#include <stdio.h>
+
+#include "svipctl/field.h"
+#include "util/text.h"
+
+static const char *
+name_old_directory(const struct restore *r)
+{
+	return markup_escape(text_of("%s/%s", r->layout.directory, r->old));
+}
+
+/* ---- the plan ---- */
+
+void
+restore_report_plan(const struct restore *r)
+{
+	static const char *const pauses[] = {
+		[PAUSE_UNNEEDED] = "auto-failover is off",
+		[PAUSE_OPERATORS] = "auto-failover is paused, and stays so",
+		[PAUSE_EARLIER] =
+		    "an unfinished restore has paused auto-failover, and this one resumes it",
+		[PAUSE_TO_BEGIN] = "auto-failover is paused meanwhile",
+	};
+	const struct target *t = &r->target;
+	const struct snapshot *s = &r->snapshot;
+
+	progress_say(t->given, "master:   ",
+	    text_of("%s, %s (%s), which %s", t->instance->name, t->name, r->unit,
+	        r->has_data ? text_of("has %s", progress_count(r->keys_before, "key"))
+	                    : "is down or loading"));
+	progress_say(t->given, "backup:   ",
+	    text_of("%s, which has %s%s", markup_escape(t->file), progress_count(s->keys, "key"),
+	        s->expired_keys > 0
+	            ? text_of(", of which %lld will be dropped as expired", s->expired_keys)
+	            : ""));
+	progress_say(t->given, "old data: ",
+	    text_of(r->has_data
+	                ? "stays in %s"
+	                : "this host's files stay in %s, but what only the replicas have is lost",
+	        name_old_directory(r)));
+	progress_say(t->given, "effect:   ",
+	    text_of(
+	        "this Redis restarts, and its clients wait; its replicas lose their data, and copy the backup; %s",
+	        pauses[r->pause]));
+}
+
+/* ---- the result ---- */
+
+static const char *
+describe_data(const struct restore *r)
+{
+	switch (r->stage) {
+	case UNCHANGED:
+		break;
+	case STOPPING:
+		return text_of(
+		    "No file was replaced. %s has been told to stop, and will not start again by itself.",
+		    r->unit);
+	case STOPPED:
+		return text_of(
+		    "Nothing was restored. %s is stopped, and has its old files.", r->unit);
+	case RESTARTED:
+		return text_of(
+		    "Nothing was restored. %s is starting again with its old files.", r->unit);
+	case MIXED:
+		return text_of(
+		    "%s is stopped, and must not be started by hand, because it lacks some of its files. Run this command again to finish the restore.",
+		    r->unit);
+	case SWAPPED:
+		return "The backup is in place of Redis' files, but is not known to be loaded. Run this command again to finish the restore.";
+	case LOADED:
+		return "This Redis has loaded the backup, but the other hosts may still have the old data. Run this command again to finish the restore.";
+	case REPLACED:
+		return "Another host has the master now, and that may have the old data.";
+	case RESTORED:
+		return "The data is restored.";
+	}
+	return "No data was changed.";
+}
+
+static const char *
+describe_pause(const struct restore *r)
+{
+	if (!r->is_paused)
+		return "";
+	if (r->stage == SWAPPED || r->stage == LOADED)
+		return " auto-failover stays paused, because svipd could otherwise undo the restore.";
+	return " auto-failover is still paused; this ends the pause: «svipctl auto-failover resume».";
+}
+
+static json_t *
+list_replicas(const struct restore *r)
+{
+	json_t *list = json_array();
+	const json_t *replica;
+	const char *address;
+
+	json_object_foreach(r->replicas, address, replica)
+		json_array_append_new(list, json_pack("{s:s, s:b}", "address", address, "copied",
+		                                field_true(replica, "copied")));
+	return list;
+}
+
+static json_t *
+describe_result(const struct restore *r)
+{
+	bool is_planned = r->old[0] != '\0';
+
+	return json_pack("{s:b, s:s?, s:o?, s:o?, s:s?, s:b, s:o}", "restored",
+	    r->stage == RESTORED, "unit", r->unit[0] != '\0' ? r->unit : NULL, "keys",
+	    is_planned ? json_integer(r->snapshot.keys) : NULL, "keys_before",
+	    r->has_data ? json_integer(r->keys_before) : NULL, "old_files",
+	    r->n_old > 0 || (is_planned && r->target.given->dry_run) ? name_old_directory(r) : NULL,
+	    "paused", r->is_paused, "replicas", list_replicas(r));
+}
+
+int
+restore_report_failure(const struct restore *r, const char *why)
+{
+	const char *state = text_of("%s%s%s", describe_data(r),
+	    r->n_old > 0 ? text_of(" The old files are in %s.", name_old_directory(r)) : "",
+	    describe_pause(r));
+	json_t *result;
+
+	progress_clear();
+	if (!r->target.given->json) {
+		warnx("%s", markup_plain(why));
+		warnx("%s", markup_plain(state));
+		return FAILED;
+	}
+	result = json_pack("{s:b, s:s, s:s, s:s}", "ok", false, "error", "failed", "message",
+	    markup_plain(why), "state", markup_plain(state));
+	json_object_update_new(result, describe_result(r));
+	target_print_result(&r->target, result);
+	return FAILED;
+}
+
+static void
+print_success(const struct restore *r)
+{
+	const struct given *g = r->target.given;
+	const json_t *replica;
+	const char *address;
+
+	json_object_foreach(r->replicas, address, replica)
+		progress_say(g, "replica:  ",
+		    text_of("%s %s", address,
+		        field_true(replica, "copied")
+		            ? "has the backup"
+		            : "cannot be reached, and keeps its old data until it reaches this master"));
+	if (r->evicted_keys > 0)
+		progress_say(g, "note:     ",
+		    text_of("Redis has already evicted %s, because of maxmemory",
+		        progress_count(r->evicted_keys, "key")));
+	if (r->is_paused)
+		progress_say(g, "note:     ",
+		    "auto-failover is paused, as it was before; this ends the pause: «svipctl auto-failover resume»");
+	progress_say(g, "restored: ",
+	    text_of(
+	        "%s has the data of %s", r->target.instance->name, markup_escape(r->target.file)));
+}
+
+void
+restore_report_end(const struct restore *r)
+{
+	progress_clear();
+	if (r->target.given->json)
+		target_print_result(&r->target, describe_result(r));
+	else if (r->stage == RESTORED)
+		print_success(r);
+	else
+		printf("Nothing was changed.\n");
+}
