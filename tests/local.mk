@@ -266,6 +266,7 @@ unit_tests = \
 	%D%/unit/test_metrics \
 	%D%/unit/test_move_list \
 	%D%/unit/test_nft_msg \
+	%D%/unit/test_next_start \
 	%D%/unit/test_no_memory \
 	%D%/unit/test_peer \
 	%D%/unit/test_charset \
@@ -331,6 +332,7 @@ check_LIBRARIES += %D%/unit/libcounted.a
 %C%_unit_test_causes_LDADD = $(FAKE_MACHINE) %D%/unit/libcounted.a libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
 %C%_unit_test_edits_LDADD = $(FAKE_MACHINE) libedits.a libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
 %C%_unit_test_edits_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fsync,--wrap=syscall
+%C%_unit_test_next_start_LDADD = $(FAKE_MACHINE) libshared.a libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
 %C%_unit_test_redis_conf_LDADD = $(FAKE_MACHINE) libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
 %C%_unit_test_sentinel_conf_LDADD = $(FAKE_MACHINE) libsvipctl.a $(SVIPD_LIBS) $(CMOCKA_LIBS)
 # This one shows that the real name service works in the sandbox.

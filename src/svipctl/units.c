@@ -208,60 +208,70 @@ units_find_server(json_t *units, pid_t pid, const char *file)
 	return by_file;
 }
 
-/* Copies the value of the last such option in the text, if it has one. */
+/* Returns true if the value that begins here has a first word that a variable or quotes hide. */
 static bool
-copy_option(const char *text, const char *option, char value[PATH_MAX])
+hides_first_word(const char *value)
+{
+	if (value[0] == '"' || value[0] == '\'')
+		return value[1] != value[0];
+	return value[strcspn(value, " $;\n")] == '$';
+}
+
+/* Copies the value of the last such option in the text, if it has one. */
+static void
+copy_option(const char *text, const char *option, enum units_option *found, char value[PATH_MAX])
 {
 	const char *last = NULL, *next;
 
 	for (const char *at = text; (at = strstr(at, option)) != NULL; at++)
 		last = at + strlen(option);
 	if (last == NULL)
-		return false;
-	snprintf(value, PATH_MAX, "%.*s", (int)strcspn(last, ";$\"'\n"), last);
+		return;
+	*found = hides_first_word(last) ? UNITS_OPTION_HIDDEN : UNITS_OPTION_SHOWN;
+	snprintf(value, PATH_MAX, "%.*s",
+	    *found == UNITS_OPTION_HIDDEN ? 0 : (int)strcspn(last, ";$\"'\n"), last);
 	next = strstr(value, " --");
 	if (next != NULL)
 		value[next - value] = '\0';
-	return true;
 }
 
-static bool
-copy_option_from_file(const char *path, const char *option, char value[PATH_MAX])
+static void
+copy_option_from_file(
+    const char *path, const char *option, enum units_option *found, char value[PATH_MAX])
 {
 	const char *why;
 	FILE *file = redis_file_open(path, &why);
 	char *line = NULL;
 	size_t size = 0;
-	bool found = false;
 
 	if (file == NULL)
-		return false;
+		return;
 	while (getline(&line, &size, file) != -1) {
 		if (strchr("#;", line[strspn(line, " \t")]) == NULL)
-			found |= copy_option(line, option, value);
+			copy_option(line, option, found, value);
 	}
 	free(line);
 	fclose(file);
-	return found;
 }
 
-bool
+enum units_option
 units_find_option(const json_t *unit, const char *name, char value[PATH_MAX])
 {
 	const char *command = field_text(unit, "ExecStart", "");
 	/* For example: /etc/default/redis (ignore_errors=yes) */
 	const char *files = field_text(unit, "EnvironmentFiles", "");
 	char option[NAME_MAX], path[PATH_MAX];
-	bool found;
+	enum units_option found = UNITS_OPTION_ABSENT;
 
 	snprintf(option, sizeof(option), "--%s ", name);
-	found = copy_option(command, option, value);
+	copy_option(command, option, &found, value);
 	if (strchr(command, '$') == NULL)
 		return found;
-	found |= copy_option(field_text(unit, "Environment", ""), option, value);
+	copy_option(field_text(unit, "Environment", ""), option, &found, value);
 	while (*files != '\0') {
 		(void)redis_file_read_word(&files, path);
-		found |= path[0] == '/' && copy_option_from_file(path, option, value);
+		if (path[0] == '/')
+			copy_option_from_file(path, option, &found, value);
 	}
 	return found;
 }

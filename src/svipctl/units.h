@@ -78,11 +78,17 @@ const json_t *units_find_server(json_t *units, pid_t, const char *file);
 /* Returns the arguments of the unit's own program if that is such a server, and otherwise "". */
 const char *units_list_server_arguments(const json_t *unit);
 
+enum units_option {
+	UNITS_OPTION_ABSENT,
+	UNITS_OPTION_SHOWN,
+	UNITS_OPTION_HIDDEN, /* by quotes, or by another variable; the value is left empty */
+};
+
 /*
  * Finds an option such as `--appendonly no` in the unit's command. If that uses variables, it also
- * looks into all of the unit's variables. The value is empty if it is quoted, or another variable.
+ * looks into all of the unit's variables.
  */
-bool units_find_option(const json_t *unit, const char *name, char value[PATH_MAX]);
+enum units_option units_find_option(const json_t *unit, const char *name, char value[PATH_MAX]);
 
 /* Returns true if the unit has a distribution's name for Sentinel, or its command runs one. */
 bool units_runs_sentinel(const json_t *unit);

@@ -31,21 +31,38 @@ find_file(const json_t *unit, char file[PATH_MAX])
 	return file[0] == '/' && !units_runs_sentinel(unit);
 }
 
+static const char *
+find_saved(const json_t *unit, const char *name, struct next_start_setting *setting)
+{
+	const char *alias = strcmp(name, "replicaof") == 0 ? "slaveof" : NULL, *why;
+	char file[PATH_MAX];
+
+	(void)find_file(unit, file);
+	why = next_start_find(&(struct next_start){ file, unit }, name, alias, setting);
+	return why != NULL ? text_of("the configuration of %s cannot be read: %s",
+	                         field_text(unit, "Id", "?"), why)
+	                   : NULL;
+}
+
 /* Copies the first word of a setting. What the command line hides is left empty. */
 static const char *
 read_saved(const json_t *unit, const char *name, char word[PATH_MAX])
 {
 	static struct next_start_setting setting;
-	char file[PATH_MAX];
-	const char *why;
+	const char *why = find_saved(unit, name, &setting);
 
-	(void)find_file(unit, file);
-	why = next_start_find(&(struct next_start){ file, unit }, name,
-	    strcmp(name, "replicaof") == 0 ? "slaveof" : NULL, &setting);
 	strcpy(word, setting.word);
-	return why != NULL ? text_of("the configuration of %s cannot be read: %s",
-	                         field_text(unit, "Id", "?"), why)
-	                   : NULL;
+	return why;
+}
+
+/* A value that is hidden is no proof that there are none. */
+static bool
+may_have_save_points(const json_t *unit)
+{
+	static struct next_start_setting setting;
+
+	(void)find_saved(unit, "save", &setting);
+	return setting.is_hidden || setting.word[0] != '\0';
 }
 
 static bool
@@ -173,12 +190,13 @@ read_unit(struct restore *r, const json_t *unit)
 		return why;
 	if (strcasecmp(word, "no") != 0)
 		return text_of(
-		    "%s would start as a replica of %s. If that is the master's host, run this command there. Otherwise remove replicaof from the configuration of %s; " RESTORE_AGAIN,
-		    r->target.name, markup_escape(word), r->unit);
+		    "%s would start as a replica of %s. If that is the master's host, run this command there. Otherwise remove replicaof or slaveof from the configuration of %s; " RESTORE_AGAIN,
+		    r->target.name,
+		    word[0] != '\0' ? markup_escape(word) : "a host that a variable names",
+		    r->unit);
 	(void)read_saved(unit, "databases", word);
 	r->databases = atoll(word);
-	(void)read_saved(unit, "save", word);
-	r->saves_at_stop = word[0] != '\0';
+	r->saves_at_stop = may_have_save_points(unit);
 	r->persists_nothing = !r->layout.has_aof && !r->saves_at_stop;
 	return NULL;
 }

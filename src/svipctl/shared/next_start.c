@@ -5,10 +5,13 @@
  */
 #include "next_start.h"
 
+#include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "svipctl/redis_file.h"
 #include "svipctl/units.h"
+#include "util/text.h"
 
 /* These are the same from Redis 6.2 on, and in Valkey: see `configs` in config.c. */
 const char *
@@ -43,11 +46,12 @@ next_start_find(const struct next_start *start, const char *name, const char *al
 {
 	struct redis_conf_setting *line = &setting->line;
 	const char *why = redis_conf_find(start->file, name, alias, line), *value;
+	enum units_option option = units_find_option(start->unit, name, line->override);
 
-	setting->is_argument =
-	    units_find_option(start->unit, name, line->override) ||
-	    (alias != NULL && units_find_option(start->unit, alias, line->override));
-	setting->is_hidden = setting->is_argument && line->override[0] == '\0';
+	if (option == UNITS_OPTION_ABSENT && alias != NULL)
+		option = units_find_option(start->unit, alias, line->override);
+	setting->is_argument = option != UNITS_OPTION_ABSENT;
+	setting->is_hidden = option == UNITS_OPTION_HIDDEN;
 	if (setting->is_argument) {
 		strcpy(line->value, line->override);
 		line->is_found = line->is_overridden = true;
@@ -55,4 +59,24 @@ next_start_find(const struct next_start *start, const char *name, const char *al
 	value = line->is_found ? line->value : next_start_get_built_in(name);
 	(void)redis_file_read_word(&value, setting->word);
 	return why;
+}
+
+/* The units are those of memtoull() in Redis' util.c. */
+const char *
+next_start_spell_value(const char *word)
+{
+	static const struct {
+		const char *name;
+		long long bytes;
+	} units[] = { { "b", 1 }, { "k", 1000 }, { "kb", 1 << 10 }, { "m", 1000000 },
+		{ "mb", 1 << 20 }, { "g", 1000000000 }, { "gb", 1 << 30 } };
+	const char *unit = word + strspn(word, "0123456789");
+
+	if (strcasecmp(word, "yes") == 0 || strcasecmp(word, "no") == 0)
+		return tolower((unsigned char)word[0]) == 'y' ? "yes" : "no";
+	for (size_t i = 0; unit != word && i < sizeof(units) / sizeof(units[0]); i++) {
+		if (strcasecmp(unit, units[i].name) == 0)
+			return text_of("%llu", strtoull(word, NULL, 10) * (uint64_t)units[i].bytes);
+	}
+	return word;
 }

@@ -29,5 +29,7 @@ const char *next_start_find(
 
 /* Returns the built-in value of a setting on which the loading of data depends, and otherwise "". */
 const char *next_start_get_built_in(const char *name);
+/* Returns a word as CONFIG GET spells it: "1048576" for "1mb", and "yes" for "Yes". */
+const char *next_start_spell_value(const char *word);
 
 #endif

@@ -5,9 +5,7 @@
  */
 #include "tune_in.h"
 
-#include <ctype.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 
 #include "os/same_file.h"
@@ -75,33 +73,13 @@ static const struct dependency rules[] = {
 	{ .name = NULL },
 };
 
-/* Spells a value as CONFIG GET does. The units are those of memtoull() in Redis' util.c. */
-static const char *
-normalise_value(const char *word)
-{
-	static const struct {
-		const char *name;
-		long long bytes;
-	} units[] = { { "b", 1 }, { "k", 1000 }, { "kb", 1 << 10 }, { "m", 1000000 },
-		{ "mb", 1 << 20 }, { "g", 1000000000 }, { "gb", 1 << 30 } };
-	const char *unit = word + strspn(word, "0123456789");
-
-	if (strcasecmp(word, "yes") == 0 || strcasecmp(word, "no") == 0)
-		return tolower((unsigned char)word[0]) == 'y' ? "yes" : "no";
-	for (size_t i = 0; unit != word && i < sizeof(units) / sizeof(units[0]); i++) {
-		if (strcasecmp(unit, units[i].name) == 0)
-			return text_of("%llu", strtoull(word, NULL, 10) * (uint64_t)units[i].bytes);
-	}
-	return word;
-}
-
 /* A relative directory depends on where Redis is started, which is taken to stay the same. */
 static bool
 is_same_value(const struct dependency *d, const char *saved, const char *running)
 {
 	if (strcmp(d->name, "dir") == 0)
 		return saved[0] != '/' || is_same_file(saved, running);
-	return strcmp(normalise_value(saved), normalise_value(running)) == 0;
+	return strcmp(next_start_spell_value(saved), next_start_spell_value(running)) == 0;
 }
 
 static const char *
@@ -200,7 +178,7 @@ check_commands(struct tune_server *s, const char **next)
 	char renamed[PATH_MAX] = "", argument[PATH_MAX];
 
 	redis_conf_visit(s->file, &(struct redis_conf_visitor){ on_line, NULL, renamed });
-	if (units_find_option(s->unit, "rename-command", argument))
+	if (units_find_option(s->unit, "rename-command", argument) != UNITS_OPTION_ABSENT)
 		on_line(renamed, text_of("rename-command %s", argument));
 	ask_for_renamed_command(s, renamed);
 	*next =
