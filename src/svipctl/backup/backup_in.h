@@ -69,6 +69,8 @@ struct target_info target_read_info(const struct target *, const struct svip_hos
 long long target_count_keys(const redisReply *);
 /* Returns a setting of this host's Redis from text_of(), or `otherwise` if it does not say. */
 const char *target_get_setting(const struct target *, const char *name, const char *otherwise);
+/* Returns the start of a command that the operator can send to it, from text_of(). */
+const char *target_get_cli(const struct target *);
 /* Sends that Redis a command whose reply matters only if it is an error. */
 const char *target_send_command(const struct target *, const char *format, ...);
 
@@ -94,6 +96,8 @@ struct snapshot {
 	long long bytes; /* up to the end of the snapshot, which may not be that of the file */
 	long long keys, expired_keys;
 	long long last_database;
+	long long memory;       /* the bytes that its server used; 0: unknown */
+	bool is_foreign_format; /* Valkey loads it only with `rdb-version-check relaxed` */
 };
 
 /* The server's program that checks snapshots. */

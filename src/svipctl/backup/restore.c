@@ -98,7 +98,11 @@ check_fit(struct restore *r)
 		    "%s has keys in database %lld, but %s starts with only %s: raise `databases` on all hosts; " RESTORE_AGAIN,
 		    markup_escape(r->target.file), r->snapshot.last_database, r->unit,
 		    progress_count(r->databases, "database"));
-	why = restore_files_check(r);
+	if (r->snapshot.is_foreign_format && !r->loads_foreign_formats)
+		return text_of(
+		    "%s is from Redis 7.4 or later, or from a newer Valkey, and this server loads such a file only with `rdb-version-check relaxed`: «printf '\\nrdb-version-check relaxed\\n' >>%s»; " RESTORE_AGAIN,
+		    markup_escape(r->target.file), text_shell(r->conf));
+	why = restore_files_check(r) ?: restore_save_check(r);
 	if (r->pause == PAUSE_OPERATORS && restore_files_have_mark(r))
 		r->pause = PAUSE_EARLIER;
 	return why;
@@ -224,8 +228,9 @@ check_interrupts(void)
 static const char *
 run_steps(struct restore *r)
 {
-	const char *why = check_again(r) ?: restore_files_copy(r) ?: check_again(r);
+	const char *why = check_again(r) ?: restore_files_copy(r) ?: restore_save_rehearse(r);
 
+	why = why ?: check_again(r);
 	why = why ?: check_interrupts() ?: begin_pause(r) ?: restore_save_prepare_stop(r);
 	why = why ?: stop_server(r) ?: swap_files(r);
 	why = why ?: load_backup(r) ?: restore_proof_await_replicas(r);
@@ -289,9 +294,13 @@ restore_backup(const struct given *g)
 	if (!target_open(&r.target, g))
 		return FAILED;
 	r.file = r.directory = r.watch = -1;
+	r.evicted_keys = -1;
 	r.replicas = json_object();
 	status = run_command(&r);
 	json_decref(r.replicas);
+	json_decref(r.properties);
+	json_decref(r.warnings);
+	freeReplyObject(r.before);
 	settings_free(r.target.set);
 	return status;
 }

@@ -5,9 +5,13 @@
  */
 #include "restore_in.h"
 
+#include <stdlib.h>
+
 #include "svipctl/client.h"
 #include "svipctl/field.h"
 #include "util/text.h"
+
+enum { SPARE_MS = 30000 }; /* beyond twice the time of a restart, in an ample timeout */
 
 const char *
 restore_cluster_refuse_host(const struct restore *r, const char *master)
@@ -17,12 +21,71 @@ restore_cluster_refuse_host(const struct restore *r, const char *master)
 	    r->target.instance->name, markup_escape(master));
 }
 
+static void
+read_timeout(struct restore *r, const struct svip_host *sentinel)
+{
+	struct conn c;
+	redisReply *master;
+	svip_ms timeout_ms;
+
+	(void)server_connect(&c, &r->target.set->sentinel_auth, sentinel);
+	master = conn_command(&c, "SENTINEL MASTER %s", r->target.instance->name);
+	timeout_ms = master != NULL ? atoll(conn_field(master, "down-after-milliseconds")) : 0;
+	if (timeout_ms > 0) {
+		bool is_first = r->timeout_ms == 0;
+
+		r->timeout_ms = is_first ? timeout_ms : min_ms(timeout_ms, r->timeout_ms);
+		r->is_alone =
+		    (is_first || r->is_alone) && atoi(conn_field(master, "num-slaves")) == 0;
+	}
+	freeReplyObject(master);
+	conn_close(&c);
+}
+
+/* A host that is off is slow to ask, so this asks only the Sentinels that svipd reaches. */
+static void
+read_timeouts(struct restore *r, const json_t *status)
+{
+	const json_t *sentinel;
+	size_t i;
+
+	r->timeout_ms = 0;
+	r->is_alone = false;
+	json_array_foreach(json_object_get(status, "sentinels"), i, sentinel) {
+		struct svip_host host;
+
+		if (field_is(sentinel, "state", "connected") &&
+		    svip_host_parse(field_text(sentinel, "address", ""), 0, &host))
+			read_timeout(r, &host);
+	}
+}
+
+const char *
+restore_cluster_advise_timeout(const struct restore *r, svip_ms restart_ms)
+{
+	const struct settings *set = r->target.set;
+	long long ample_ms = (2 * restart_ms + SPARE_MS) / 1000 * 1000;
+	const char *commands = "";
+
+	for (int i = 0; i < set->n_sentinels; i++) {
+		const struct svip_host *host = &set->sentinel[i];
+
+		commands = text_of("%s%s%s SENTINEL SET %s down-after-milliseconds %lld", commands,
+		    i > 0 ? "; " : "", markup_cli(set, &set->sentinel_auth, host->name, host->port),
+		    text_shell(r->target.instance->name), ample_ms);
+	}
+	return text_of(
+	    "raise down-after-milliseconds in every Sentinel, and set it back to %lld after the restore: «%s»",
+	    (long long)r->timeout_ms, commands);
+}
+
 const char *
 restore_cluster_check(struct restore *r)
 {
 	json_t *status = target_ask_svipd(&r->target, "status");
 	const char *master, *why = NULL;
 
+	read_timeouts(r, status);
 	r->is_paused = field_is(status, "auto_failover", "paused");
 	r->pause = r->is_paused                              ? PAUSE_OPERATORS
 	           : field_is(status, "auto_failover", "on") ? PAUSE_TO_BEGIN

@@ -91,18 +91,24 @@ examine(const struct restore *r, const char *name)
 
 /* ---- before the restore ---- */
 
-/* The copy needs room. So does the last snapshot of the old data, and later one of the new. */
+/*
+ * The copy needs room. So does the last snapshot of the old data, and later one of the new. Data can
+ * take many times as much memory as its snapshot, so this goes by the present snapshot.
+ */
 static const char *
-check_room(const struct restore *r)
+check_room(struct restore *r)
 {
-	long long need, room;
+	long long memory = r->has_data ? server_info_number(r->before, "used_memory") : 0;
+	long long old = MIN(examine(r, r->layout.snapshot).st_size, memory);
+	long long need = r->snapshot.bytes + MAX(old, r->persists_nothing ? 0 : r->snapshot.bytes),
+	          room;
 	struct statvfs disk;
 
-	need = r->snapshot.bytes + MAX(r->snapshot.bytes, r->has_data ? r->memory : 0);
 	if (fstatvfs(r->directory, &disk) == -1)
 		return explain_error(r, ".", "examined");
 	room =
 	    (long long)((uint64_t)disk.f_bavail * disk.f_frsize) + examine(r, name_copy(r)).st_size;
+	r->room = room - r->snapshot.bytes;
 	if (need < room)
 		return NULL;
 	return text_of(
@@ -140,6 +146,10 @@ check_directory(struct restore *r)
 		return text_of(
 		    "%s is one of Redis' own files, which the restore would overwrite: copy it to another directory now, and restore that copy",
 		    markup_escape(r->target.file));
+	if (S_ISDIR(examine(r, r->layout.snapshot).st_mode))
+		return text_of(
+		    "%s/%s is a directory, so Redis cannot save its data: move that away; " RESTORE_AGAIN,
+		    markup_escape(r->layout.directory), markup_escape(r->layout.snapshot));
 	parts = examine(r, r->layout.aof_directory);
 	if (r->layout.has_aof && parts.st_ino != 0 && parts.st_dev != examine(r, ".").st_dev)
 		return text_of(

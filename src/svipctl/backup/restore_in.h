@@ -52,37 +52,49 @@ struct restore {
 
 	/* restore_server.c */
 	char unit[NAME_MAX + 1];
-	char program[PATH_MAX];
+	json_t *properties; /* of that unit before the restore; see units.h */
+	char program[PATH_MAX], conf[PATH_MAX];
+	/* What its next start will have. */
 	struct restore_layout layout;
 	long long databases;
-	bool has_data; /* it runs, and has finished loading; the next three need that */
+	long long max_memory; /* 0: no limit is known */
+	bool loads_foreign_formats;
+	bool persists_nothing;
+	/* How it runs before the restore. */
+	redisReply *before; /* its INFO; NULL: it is down */
+	bool has_data;      /* it has finished loading; the next two need that */
 	long long keys_before;
-	long long memory;      /* the bytes of its data */
-	bool saves_at_stop;    /* it writes a snapshot when it stops */
-	bool persists_nothing; /* at its next start */
+	bool has_save_points;
 
 	/* restore_files.c */
 	int directory;
 	char old[NAME_MAX + 1]; /* the directory for the old files, in Redis' own */
 	int n_old;
-	int watch; /* inotify, for reads of the new file */
+	long long room; /* the bytes that are free for the last snapshot of the old data */
+	int watch;      /* inotify, for reads of the new file */
 
 	/* restore_cluster.c */
 	enum { PAUSE_UNNEEDED, PAUSE_OPERATORS, PAUSE_EARLIER, PAUSE_TO_BEGIN } pause;
 	bool is_paused;
+	svip_ms timeout_ms; /* the shortest down-after-milliseconds; 0: unknown */
+	bool is_alone;      /* the Sentinels know no replica, and so cannot fail over */
 
 	/* restore_proof.c: each replica by its address, with `copied` and other facts */
 	json_t *replicas;
 	char run_id[SVIP_NAME_MAX]; /* of the process that has loaded the backup */
-	long long evicted_keys;
+	long long evicted_keys;     /* -1: unknown */
+
+	json_t *warnings; /* restore_report.c: those of the plan */
 };
 
 /* ---- restore_cluster.c ---- */
 
 /* Returns the refusal for a host that does not run the master. */
 const char *restore_cluster_refuse_host(const struct restore *, const char *master);
-/* Fails unless svipd runs, and no newer view names another master. Sets `pause` and `is_paused`. */
+/* Fails unless svipd runs, and no newer view names another master. Sets this file's fields. */
 const char *restore_cluster_check(struct restore *);
+/* Returns the advice to give all Sentinels a timeout that is ample for such a restart. */
+const char *restore_cluster_advise_timeout(const struct restore *, svip_ms restart_ms);
 /* Updates `is_paused`, because somebody else may have ended the pause. */
 void restore_cluster_read_pause(struct restore *);
 const char *restore_cluster_pause(struct restore *);
@@ -120,6 +132,10 @@ const char *restore_server_read_unit(const struct restore *, const char *propert
 
 /* ---- restore_stop.c ---- */
 
+/* Fails if the unit is known to stop Redis in a way that does not let it save for that long. */
+const char *restore_stop_check(const struct restore *, svip_ms save_ms);
+/* Returns a command that makes the unit send SIGTERM, and wait for Redis. */
+const char *restore_stop_advise_unit(const struct restore *);
 /* Stops Redis. It takes two interrupts to end this wait, because clients have no master by then. */
 const char *restore_stop_server(const struct restore *);
 /* Only begins the start. */
@@ -127,6 +143,12 @@ const char *restore_stop_start_again(const struct restore *);
 
 /* ---- restore_save.c ---- */
 
+/* Fails if the last snapshot of the old data is known to fail, to be cut off, or to be too slow. */
+const char *restore_save_check(const struct restore *);
+/* Returns true if the old data is large, and nothing shows how long that snapshot takes. */
+bool restore_save_may_be_slow(const struct restore *);
+/* Where that costs next to nothing, has Redis save now, so that the next check has fresh facts. */
+const char *restore_save_rehearse(const struct restore *);
 /* Waits until Redis can stop, and makes it save its data when it does. */
 const char *restore_save_prepare_stop(struct restore *);
 
@@ -141,7 +163,7 @@ const char *restore_proof_await_replicas(struct restore *);
 
 /* ---- restore_report.c ---- */
 
-void restore_report_plan(const struct restore *);
+void restore_report_plan(struct restore *);
 /* Returns the exit status. */
 int restore_report_failure(const struct restore *, const char *why);
 /* Reports a success, or that nothing was changed. */

@@ -19,8 +19,36 @@ name_old_directory(const struct restore *r)
 
 /* ---- the plan ---- */
 
+/* Returns the risks that are no certain failure, as an array of texts with marks. */
+static json_t *
+list_warnings(const struct restore *r)
+{
+	long long memory = server_info_number(r->before, "used_memory_dataset");
+	bool is_size_known = r->has_save_points && restore_files_date_snapshot(r).tv_sec != 0;
+	json_t *list = json_array();
+
+	if (r->max_memory > 0 && r->snapshot.memory > r->max_memory)
+		json_array_append_new(list,
+		    json_sprintf(
+		        "the backup's server used %lld MB, but maxmemory is %lld MB here, so Redis may evict keys or refuse writes",
+		        r->snapshot.memory / MB, r->max_memory / MB));
+	if (restore_save_may_be_slow(r))
+		json_array_append_new(list,
+		    json_sprintf(
+		        "it is unknown how long Redis takes to save its %lld MB at the stop. If that is longer than down-after-milliseconds%s, Sentinel replaces the master, and the restore fails. To find out, run «%s BGSAVE», and this command again when Redis has saved",
+		        memory / MB,
+		        r->timeout_ms > 0 ? text_of(", which is %s", text_age(r->timeout_ms)) : "",
+		        target_get_cli(&r->target)));
+	if (r->has_data && !is_size_known && memory > r->room)
+		json_array_append_new(list,
+		    json_sprintf(
+		        "the present data takes %lld MB of memory, and the disk has %lld MB for its snapshot. If that is too little, Redis refuses to stop, and the restore fails",
+		        memory / MB, r->room / MB));
+	return list;
+}
+
 void
-restore_report_plan(const struct restore *r)
+restore_report_plan(struct restore *r)
 {
 	static const char *const pauses[] = {
 		[PAUSE_UNNEEDED] = "auto-failover is off",
@@ -31,6 +59,8 @@ restore_report_plan(const struct restore *r)
 	};
 	const struct target *t = &r->target;
 	const struct snapshot *s = &r->snapshot;
+	const json_t *warning;
+	size_t i;
 
 	progress_say(t->given, "master:   ",
 	    text_of("%s, %s (%s), which %s", t->instance->name, t->name, r->unit,
@@ -50,6 +80,11 @@ restore_report_plan(const struct restore *r)
 	    text_of(
 	        "this Redis restarts, and its clients wait; its replicas lose their data, and copy the backup; %s",
 	        pauses[r->pause]));
+	progress_say(t->given, "note:     ",
+	    "until a few seconds after the end, health can be CRITICAL, and say that a replica has more data. Follow no advice of status meanwhile");
+	r->warnings = list_warnings(r);
+	json_array_foreach(r->warnings, i, warning)
+		progress_say(t->given, "warning:  ", json_string_value(warning));
 }
 
 /* ---- the result ---- */
@@ -110,16 +145,30 @@ list_replicas(const struct restore *r)
 }
 
 static json_t *
+list_plain_warnings(const struct restore *r)
+{
+	json_t *list = json_array();
+	const json_t *warning;
+	size_t i;
+
+	json_array_foreach(r->warnings, i, warning)
+		json_array_append_new(list, json_string(markup_plain(json_string_value(warning))));
+	return list;
+}
+
+static json_t *
 describe_result(const struct restore *r)
 {
 	bool is_planned = r->old[0] != '\0';
 
-	return json_pack("{s:b, s:s?, s:o?, s:o?, s:s?, s:b, s:o}", "restored",
+	return json_pack("{s:b, s:s?, s:o?, s:o?, s:s?, s:b, s:o, s:o, s:o?}", "restored",
 	    r->stage == RESTORED, "unit", r->unit[0] != '\0' ? r->unit : NULL, "keys",
 	    is_planned ? json_integer(r->snapshot.keys) : NULL, "keys_before",
 	    r->has_data ? json_integer(r->keys_before) : NULL, "old_files",
 	    r->n_old > 0 || (is_planned && r->target.given->dry_run) ? name_old_directory(r) : NULL,
-	    "paused", r->is_paused, "replicas", list_replicas(r));
+	    "paused", r->is_paused, "replicas", list_replicas(r), "warnings",
+	    list_plain_warnings(r), "evicted_keys",
+	    r->evicted_keys >= 0 ? json_integer(r->evicted_keys) : NULL);
 }
 
 int

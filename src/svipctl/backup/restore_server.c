@@ -183,6 +183,9 @@ read_unit(struct restore *r, const json_t *unit)
 	char word[PATH_MAX];
 
 	text_fit(r->unit, sizeof(r->unit), field_text(unit, "Id", "?"));
+	json_decref(r->properties);
+	r->properties = json_deep_copy(unit);
+	(void)find_file(unit, r->conf);
 	path++;
 	(void)redis_file_read_word(&path, r->program);
 	why = read_layout(unit, &r->layout) ?: read_saved(unit, "replicaof", word);
@@ -196,8 +199,12 @@ read_unit(struct restore *r, const json_t *unit)
 		    r->unit);
 	(void)read_saved(unit, "databases", word);
 	r->databases = atoll(word);
-	r->saves_at_stop = may_have_save_points(unit);
-	r->persists_nothing = !r->layout.has_aof && !r->saves_at_stop;
+	(void)read_saved(unit, "maxmemory", word);
+	r->max_memory = atoll(next_start_spell_value(word));
+	(void)read_saved(unit, "rdb-version-check", word);
+	r->loads_foreign_formats = strcasecmp(word, "strict") != 0;
+	r->has_save_points = may_have_save_points(unit);
+	r->persists_nothing = !r->layout.has_aof && !r->has_save_points;
 	return NULL;
 }
 
@@ -255,10 +262,8 @@ inspect_running(struct restore *r, json_t *units, const redisReply *info)
 		return why;
 	r->has_data = server_info_is(info, "loading", "0");
 	r->keys_before = target_count_keys(info);
-	r->memory = server_info_number(info, "used_memory_dataset");
-	r->saves_at_stop =
-	    target_get_setting(&r->target, "save", r->saves_at_stop ? "yes" : "")[0] != '\0' &&
-	    strstr(target_get_setting(&r->target, "shutdown-on-sigterm", ""), "nosave") == NULL;
+	r->has_save_points =
+	    target_get_setting(&r->target, "save", r->has_save_points ? "yes" : "")[0] != '\0';
 	return NULL;
 }
 
@@ -301,7 +306,8 @@ restore_server_inspect(struct restore *r)
 		why = inspect_running(r, units, info.reply);
 	else
 		why = inspect_silent(r, units, &info);
-	freeReplyObject(info.reply);
+	freeReplyObject(r->before);
+	r->before = info.reply;
 	json_decref(units);
 	return why;
 }

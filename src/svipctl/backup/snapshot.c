@@ -123,12 +123,16 @@ read_report(char *lines, int file, struct snapshot *s)
 
 	*s = (struct snapshot){ .bytes = -1, .keys = -1 };
 	for (char *line; (line = strsep(&lines, "\n")) != NULL;) {
+		const char *event = strchr(line, ']') ?: "";
 		long long database;
 
 		(void)read_number(line, "[offset ", "] \\o/ RDB looks OK", &s->bytes);
 		(void)read_number(line, "[info] ", " keys read", &s->keys);
 		(void)read_number(line, "[info] ", " already expired", &s->expired_keys);
-		if (read_number(strchr(line, ']') ?: "", "] Selecting DB ID ", "", &database) &&
+		(void)read_number(event, "] AUX FIELD used-mem = '", "'", &s->memory);
+		s->is_foreign_format |=
+		    strstr(event, "looks OK, but loading requires config") != NULL;
+		if (read_number(event, "] Selecting DB ID ", "", &database) &&
 		    database > s->last_database)
 			s->last_database = database;
 	}

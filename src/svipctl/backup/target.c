@@ -110,6 +110,14 @@ target_get_setting(const struct target *t, const char *name, const char *otherwi
 }
 
 const char *
+target_get_cli(const struct target *t)
+{
+	const struct set_instance *in = t->instance;
+
+	return markup_cli(t->set, set_redis_auth(t->set, in), in->redis.name, in->redis.port);
+}
+
+const char *
 target_send_command(const struct target *t, const char *format, ...)
 {
 	struct conn c;

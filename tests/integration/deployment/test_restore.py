@@ -1,35 +1,26 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """`svipctl restore` on hosts with systemd, and with every supported server."""
 
-import json
 import os
 import pty
 import shutil
 import subprocess
-import time
 
 import pytest
 from automatic import call
 from cluster import SENTINEL_PORT, Instance
 from netns import eventually
-from procedures import SAFE, DefaultUserHost, begin, fill, served
+from procedures import SAFE, DefaultUserHost, fill, served
+from restores import (QUICK, Redis8Host, ValkeyHost, assert_restored, auto_failover, await_line, begin_restore,
+                      change_unit, finish, follow, keys, list_files, refusal, restore, with_backup)
 from runbook import Redis62Host
 from servers import REDIS_PASSWORD, Protected, needs_systemd, write
 from upkeep import stop_servers, stop_svipd
 
 pytestmark = [pytest.mark.root, needs_systemd]
 
-QUICK = "repl-diskless-sync-delay 0\n"
 PERSISTENCE = {"snapshot": "", "aof": SAFE, "neither": 'save ""\n'}
 JOBS = Instance("jobs", 6380, ["10.77.0.51"])
-
-
-class Redis8Host(Redis62Host):
-    build = "redis-8.8"
-
-
-class ValkeyHost(Redis62Host):
-    build = "valkey-9.1"
 
 
 class TwoMastersHost(DefaultUserHost):
@@ -42,68 +33,6 @@ class TwoMastersHost(DefaultUserHost):
         write(self.root / "etc/redis/redis-jobs.conf",
               f"{conf}port 6380\ndbfilename jobs.rdb\nappendfilename appendonly.aof.jobs\n", *owner)
         write(self.root / "etc/systemd/system/test.target.d/jobs.conf", "[Unit]\nWants=redis-server@jobs.service\n")
-
-
-def begin_restore(host, *args):
-    return subprocess.Popen(host.shell(f"echo $$ >pid; exec svipctl restore {' '.join(args)}"), text=True,
-                            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-
-
-def finish(process, status):
-    said = process.stdout.read()
-    process.communicate(timeout=200)
-    print(said)
-    assert process.returncode == status, said
-    return " ".join(said.split())
-
-
-def await_line(process, words):
-    assert any(words in line for line in process.stdout)
-
-
-def restore(host, *args, status=0):
-    """Returns the result in JSON."""
-    return json.loads(finish(begin_restore(host, "-j", "--yes", *args), status))
-
-
-def list_files(host):
-    return host.sh("find /var/lib/redis -printf '%p %i\\n' | sort")
-
-
-def refusal(host, *args):
-    """Returns the message of a failure that must have changed nothing."""
-    def look():
-        return list_files(host), host.sh("systemctl show -p MainPID 'redis-server*'")
-    before = look()
-    result = restore(host, *args, status=1)
-    assert look() == before and not result["paused"] and result["state"] == "No data was changed."
-    return result["message"]
-
-
-def keys(c, names=None, port=6379):
-    found = []
-    for name in names or c.nodes:
-        with c.redis(name, port) as r:
-            found.append(sorted(key for key in r.call("KEYS", "*") if key != "probe"))
-    return found
-
-
-def auto_failover(c):
-    return c.status("h1")["auto_failover"]
-
-
-def with_backup(make_cluster, redis=QUICK, kind=DefaultUserHost, **settings):
-    """h1 has a backup with the key "old". The cluster also has newer keys."""
-    c, *hosts = begin(make_cluster, "redis", redis, kind=kind, **settings)
-    hosts[0].sh("svipctl backup backup.rdb")
-    fill(c, "h1", "newer")
-    return c, *hosts
-
-
-def assert_restored(c, names=None):
-    assert keys(c, names) == [["old"]] * len(names or c.nodes)
-    time.sleep(4)  # auto-failover would have acted
-    assert (served(c), keys(c, names), auto_failover(c)) == ("h1", [["old"]] * len(names or c.nodes), "on")
 
 
 @pytest.mark.soak
@@ -333,17 +262,20 @@ def test_a_start_that_ignores_the_backup_is_a_failure(make_cluster):
 def test_no_file_is_replaced_unless_redis_has_saved_its_data(make_cluster):
     c, h1, h2, h3 = with_backup(make_cluster)
     h1.sh("rm -f /var/lib/redis/dump.rdb; mkdir /var/lib/redis/dump.rdb")
+    assert "is a directory" in refusal(h1, "backup.rdb")
+    h1.sh("rmdir /var/lib/redis/dump.rdb")
+    change_unit(h1, "ExecStop=/bin/sh -c 'cd /var/lib/redis; rm dump.rdb; mkdir dump.rdb'")
     result = restore(h1, "backup.rdb", status=1)
     assert "refuses to stop" in result["message"] and auto_failover(c) == "on"
     assert len(keys(c)[0]) == 51
     h1.sh("rmdir /var/lib/redis/dump.rdb")
+    change_unit(h1, "")
     h1.sh(f"grep -rq newer49 {restore(h1, 'backup.rdb')['old_files']}")
     assert_restored(c)
 
     fill(c, "h1", "newest")
-    call(c, "h1", "CONFIG", "SET", "rdb-key-save-delay", "1000000")
-    write(h1.path("/etc/systemd/system/redis-server.service.d/hasty.conf"), "[Service]\nTimeoutStopSec=2\n")
-    h1.sh("systemctl daemon-reload")
+    write(h1.path("/etc/stop-redis"), "#!/bin/sh\nkill -KILL $MAINPID\n", mode=0o755)
+    change_unit(h1, "ExecStop=/bin/sh /etc/stop-redis")
     result = restore(h1, "backup.rdb", status=1)
     assert "stopped without saving" in result["message"] and result["old_files"] is None
     assert served(c, "newest49") != "h1"
@@ -384,4 +316,52 @@ def test_a_stopped_cluster_is_restored_although_a_host_comes_late(make_cluster, 
     h2.sh("systemctl start redis-server redis-sentinel svipd")
     finish(process, 0)
     h3.sh("systemctl start redis-server redis-sentinel svipd; svipctl wait-ready 90")
+    assert_restored(c)
+
+
+def set_timeout(c, milliseconds):
+    for name in c.nodes:
+        with c.redis(name, SENTINEL_PORT) as sentinel:
+            sentinel.call("SENTINEL", "SET", "mymaster", "down-after-milliseconds", milliseconds)
+
+
+@pytest.mark.soak
+def test_a_save_that_outlasts_sentinels_timeout_is_refused_until_the_advice_is_followed(make_cluster):
+    c, h1, h2, h3 = with_backup(make_cluster)
+    set_timeout(c, 4000)
+    call(c, "h1", "CONFIG", "SET", "rdb-key-save-delay", "100000")
+    assert "Sentinel would replace it after 4.0 s" in restore(h1, "backup.rdb", status=1)["message"]
+    advice = refusal(h1, "--dry-run", "backup.rdb")
+    follow(h1, advice, "redis-cli")
+    change_unit(h1, "TimeoutStopSec=3")
+    follow(h1, refusal(h1, "--dry-run", "backup.rdb"), "mkdir")
+    restore(h1, "backup.rdb")
+    assert_restored(c)
+
+
+@pytest.mark.soak
+def test_the_plan_tells_of_an_unknown_save_and_of_evictions_and_a_disk_that_suffices_is_accepted(make_cluster):
+    c, h1, h2, h3 = with_backup(make_cluster, QUICK + 'save ""\n')
+    h1.sh("svipctl auto-failover pause; systemctl stop redis-server; mount -t tmpfs -o size=20m,uid=redis none /var/lib/redis;"
+          "systemctl start redis-server; svipctl wait-ready 90; svipctl auto-failover resume")
+    with c.redis("h1") as r:
+        for key in range(700):
+            r.call("SETRANGE", key, 100000, "x")
+    unknown, room = restore(h1, "--dry-run", "backup.rdb", status=3)["warnings"]
+    assert "unknown how long" in unknown and "If that is too little" in room
+    follow(h1, unknown, "redis-cli", ", and this command")
+    eventually(lambda: restore(h1, "--dry-run", "backup.rdb", status=3)["warnings"] == [room], "the duration is known", every=0.5)
+
+    h1.sh("svipctl backup large.rdb; printf 'maxmemory 20mb\\nmaxmemory-policy allkeys-lru\\n' >>/etc/redis/redis.conf")
+    assert "maxmemory is 20 MB" in finish(begin_restore(h1, "--dry-run", "large.rdb"), 3)
+    result = restore(h1, "large.rdb")
+    assert "maxmemory" in result["warnings"][0] and result["evicted_keys"] > 0
+
+
+@pytest.mark.soak
+def test_valkey_refuses_the_file_of_a_newer_redis_until_the_advice_is_followed(make_cluster):
+    c, h1, h2, h3 = with_backup(make_cluster, kind=ValkeyHost)
+    h1.path("/root/foreign.rdb").write_bytes(b"REDIS0012\xfe\0\0\3old\1x\xff" + bytes(8))
+    follow(h1, refusal(h1, "--dry-run", "foreign.rdb"), "printf")
+    restore(h1, "foreign.rdb")
     assert_restored(c)
