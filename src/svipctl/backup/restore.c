@@ -9,10 +9,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
+#include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "os/clock.h"
 #include "util/text.h"
 
 /* The masters share the pause, so one restore must not end it while another needs it. */
@@ -155,24 +158,33 @@ end_pause(struct restore *r)
 	return (is_own ? restore_cluster_resume(r) : NULL) ?: restore_files_set_mark(r, false);
 }
 
-/* systemd may have killed Redis before it had saved. The replicas then have the only copy. */
+/* A background save may have replaced the snapshot just before Redis was killed. */
+static bool
+has_saved(const struct restore *r, struct timespec before)
+{
+	int end = atoi(restore_server_read_unit(r, "ExecMainCode"));
+
+	return restore_files_have_new_snapshot(r, before) && end != CLD_KILLED && end != CLD_DUMPED;
+}
+
 static const char *
 stop_server(struct restore *r)
 {
-	struct timespec before = restore_files_date_snapshot(r), after;
+	struct timespec before = restore_files_date_snapshot(r);
 	const char *why;
 
 	r->stage = STOPPING;
+	r->stop_began = clock_ms();
 	why = restore_stop_server(r);
+	r->silent_ms = clock_ms() - r->stop_began;
 	if (why != NULL)
 		return why;
-	r->stage = STOPPED;
-	after = restore_files_date_snapshot(r);
-	if (!r->has_data || after.tv_sec != before.tv_sec || after.tv_nsec != before.tv_nsec)
-		return NULL;
-	return text_of(
-	    "%s has stopped without saving its data, so only its replicas may have the latest writes: see «journalctl -u %s», and «svipctl status» for the next master",
-	    r->target.name, text_shell(r->unit));
+	r->stage = !r->has_data || has_saved(r, before) ? STOPPED : UNSAVED;
+	if (r->stage == UNSAVED)
+		return text_of(
+		    "%s has stopped without saving its data: see «journalctl -u %s». If the unit has killed it, run this on every host before another restore: %s",
+		    r->target.name, text_shell(r->unit), restore_stop_advise_unit(r));
+	return restore_cluster_has_moved(r) ? RESTORE_REPLACED : NULL;
 }
 
 static const char *
@@ -187,17 +199,11 @@ swap_files(struct restore *r)
 	return why;
 }
 
-/* Puts the old files back, and starts Redis if it has run before. */
 static void
 undo_swap(struct restore *r)
 {
-	if (restore_stop_server(r) != NULL)
-		return;
-	r->stage = restore_files_swap_back(r) == NULL ? STOPPED : MIXED;
-	/* svipd must be free to replace this Redis if it fails again. */
-	if (r->stage == STOPPED && r->has_data && end_pause(r) == NULL &&
-	    restore_stop_start_again(r) == NULL)
-		r->stage = RESTARTED;
+	if (restore_stop_server(r) == NULL)
+		r->stage = restore_files_swap_back(r) == NULL ? STOPPED : MIXED;
 }
 
 static const char *
@@ -243,19 +249,36 @@ run_steps(struct restore *r)
 	return end_pause(r);
 }
 
+/*
+ * A master that starts without its latest writes would take them from its replicas, too, and svipd
+ * may not be allowed to prevent that. So it starts only when it has been replaced.
+ */
+static void
+start_with_old_files(struct restore *r)
+{
+	if (r->stage == UNSAVED && !r->is_alone) {
+		progress_say(r->target.given, "waiting:  ",
+		    "Redis has not saved its data, so a replica must take over before it starts again");
+		if (!restore_cluster_await_move(r))
+			return;
+	}
+	if (restore_stop_start_again(r) == NULL)
+		r->stage = RESTARTED;
+}
+
 /* The pause must stay while svipd could undo the restore, or an earlier one that is unfinished. */
 static void
 clean_up(struct restore *r)
 {
-	const char *master;
+	bool has_moved =
+	    r->stage != UNCHANGED && r->stage != RESTORED && restore_cluster_has_moved(r);
 
 	restore_files_remove_copy(r);
 	restore_cluster_read_pause(r);
-	if (r->stage != UNCHANGED && r->stage != RESTORED &&
-	    target_find_master(&r->target, &master) == MASTER_ELSEWHERE)
-		r->stage = REPLACED;
-	if (r->stage == REPLACED || (r->stage <= STOPPED && has_paused))
+	if (has_moved || (r->stage <= STOPPED && has_paused))
 		(void)end_pause(r);
+	if ((r->stage == UNSAVED || r->stage == STOPPED) && r->before != NULL)
+		start_with_old_files(r);
 }
 
 /* ---- the command ---- */

@@ -7,11 +7,15 @@
 
 #include <stdlib.h>
 
+#include "os/clock.h"
 #include "svipctl/client.h"
 #include "svipctl/field.h"
 #include "util/text.h"
 
-enum { SPARE_MS = 30000 }; /* beyond twice the time of a restart, in an ample timeout */
+enum {
+	SPARE_MS = 30000,    /* beyond twice the time of a restart, in an ample timeout */
+	FAILOVER_MS = 60000, /* for Sentinel to fail over, once its timeout has passed */
+};
 
 const char *
 restore_cluster_refuse_host(const struct restore *r, const char *master)
@@ -102,6 +106,29 @@ restore_cluster_check(struct restore *r)
 		    "expedite-failover would replace the master while it restarts, and cannot be paused with auto-failover = off: set it to off in svipd.conf, and apply that file; " RESTORE_AGAIN;
 	json_decref(status);
 	return why;
+}
+
+bool
+restore_cluster_has_moved(struct restore *r)
+{
+	const char *master;
+
+	if (target_find_master(&r->target, &master) == MASTER_ELSEWHERE)
+		text_fit(r->new_master, sizeof(r->new_master), markup_escape(master));
+	return r->new_master[0] != '\0';
+}
+
+bool
+restore_cluster_await_move(struct restore *r)
+{
+	svip_ms deadline = clock_ms() + r->timeout_ms + FAILOVER_MS;
+	int interrupts = progress_get_interrupts();
+
+	while (!restore_cluster_has_moved(r)) {
+		if (clock_ms() >= deadline || progress_wait() > interrupts)
+			return false;
+	}
+	return true;
 }
 
 void

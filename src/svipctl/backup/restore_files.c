@@ -271,6 +271,14 @@ restore_files_date_snapshot(const struct restore *r)
 	return examine(r, r->layout.snapshot).st_mtim;
 }
 
+bool
+restore_files_have_new_snapshot(const struct restore *r, struct timespec old)
+{
+	struct timespec now = restore_files_date_snapshot(r);
+
+	return now.tv_sec != 0 && (now.tv_sec != old.tv_sec || now.tv_nsec != old.tv_nsec);
+}
+
 /* ---- the swap ---- */
 
 /* Moves files between two directories, and counts them. */

@@ -22,6 +22,7 @@
 #include "backup_in.h"
 
 #define RESTORE_AGAIN "then run this command again"
+#define RESTORE_REPLACED "Sentinel has replaced the master during the restore"
 
 /* Where a start of Redis looks for its data. The names are relative to the directory. */
 struct restore_layout {
@@ -35,12 +36,12 @@ struct restore_layout {
 enum restore_stage {
 	UNCHANGED,
 	STOPPING,  /* the unit has been told to stop */
+	UNSAVED,   /* stopped, and only the replicas may have the latest writes */
 	STOPPED,   /* with its old files */
 	RESTARTED, /* with its old files */
 	MIXED,     /* stopped, and only some files have been moved */
 	SWAPPED,   /* the backup is in place, but not known to be loaded */
 	LOADED,
-	REPLACED, /* the master has moved to another host */
 	RESTORED,
 };
 
@@ -49,6 +50,8 @@ struct restore {
 	int file; /* the backup */
 	struct snapshot snapshot;
 	enum restore_stage stage;
+	char new_master[SVIP_TEXT_MAX]; /* empty unless the master has moved to another host */
+	svip_ms stop_began, silent_ms;  /* how long Redis has not answered since then */
 
 	/* restore_server.c */
 	char unit[NAME_MAX + 1];
@@ -95,6 +98,10 @@ const char *restore_cluster_refuse_host(const struct restore *, const char *mast
 const char *restore_cluster_check(struct restore *);
 /* Returns the advice to give all Sentinels a timeout that is ample for such a restart. */
 const char *restore_cluster_advise_timeout(const struct restore *, svip_ms restart_ms);
+/* Returns true if the Sentinels name another master, and then sets `new_master`. */
+bool restore_cluster_has_moved(struct restore *);
+/* Waits for that for as long as Sentinel may need, or until a further interrupt. */
+bool restore_cluster_await_move(struct restore *);
 /* Updates `is_paused`, because somebody else may have ended the pause. */
 void restore_cluster_read_pause(struct restore *);
 const char *restore_cluster_pause(struct restore *);
@@ -109,6 +116,7 @@ const char *restore_files_copy(struct restore *);
 void restore_files_remove_copy(const struct restore *);
 /* Returns when Redis' snapshot was written, or zero. */
 struct timespec restore_files_date_snapshot(const struct restore *);
+bool restore_files_have_new_snapshot(const struct restore *, struct timespec old);
 /* Moves the old files away, and puts the copy in their place. Redis must be stopped. */
 const char *restore_files_swap(struct restore *);
 /* Undoes a swap that was complete. Redis must not have served clients since. */

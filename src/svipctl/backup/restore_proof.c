@@ -63,6 +63,8 @@ restore_proof_await_load(struct restore *r, const char **why)
 		struct target_info info = target_read_info(&r->target, &r->target.instance->redis);
 		bool is_loaded = server_info_is(info.reply, "loading", "0");
 
+		if (info.reply == NULL)
+			r->silent_ms = clock_ms() - r->stop_began;
 		*why = is_loaded ? check_load(r, info.reply) : NULL;
 		progress_show(info.reply == NULL
 		                  ? "starting Redis"
@@ -228,16 +230,14 @@ find_obstacle(struct restore *r, const redisReply *master, enum target_place whe
 }
 
 static const char *
-check_master(
-    const struct restore *r, const redisReply *info, enum target_place where, const char *named)
+check_master(struct restore *r, const redisReply *info, enum target_place where)
 {
 	struct svip_host followed = server_info_master(info);
 
-	if (where == MASTER_ELSEWHERE || server_info_is(info, "role", "slave"))
-		return text_of(
-		    "Sentinel has replaced the master during the restore, as it does if the restart takes longer than down-after-milliseconds. Now %s",
-		    restore_cluster_refuse_host(
-		        r, where == MASTER_ELSEWHERE ? named : text_host(&followed)));
+	if (server_info_is(info, "role", "slave"))
+		text_fit(r->new_master, sizeof(r->new_master), text_host(&followed));
+	if (where == MASTER_ELSEWHERE || r->new_master[0] != '\0')
+		return RESTORE_REPLACED;
 	if (info != NULL && !server_info_is(info, "run_id", r->run_id))
 		return text_of(
 		    "%s has restarted since it has loaded the backup: see its log", r->target.name);
@@ -268,7 +268,7 @@ restore_proof_await_replicas(struct restore *r)
 		enum target_place where = target_find_master(&r->target, &named);
 		bool is_proven;
 
-		why = check_master(r, info.reply, where, named);
+		why = check_master(r, info.reply, where);
 		is_proven =
 		    why == NULL && is_complete && info.reply != NULL && where == MASTER_HERE;
 		if (why == NULL && !is_proven)

@@ -89,9 +89,36 @@ restore_report_plan(struct restore *r)
 
 /* ---- the result ---- */
 
+static bool
+has_moved(const struct restore *r)
+{
+	return r->new_master[0] != '\0';
+}
+
+/* Another restore on the new master's host would fail in the same way. */
+static const char *
+describe_move(const struct restore *r)
+{
+	const char *raise;
+
+	if (!has_moved(r))
+		return "";
+	if (r->timeout_ms == 0 || r->silent_ms < r->timeout_ms)
+		return text_of(" The master is %s now.%s", r->new_master,
+		    r->stage < SWAPPED
+		        ? ""
+		        : " If the Sentinels have master-reboot-down-after-period, set it to 0 before another restore.");
+	raise = restore_cluster_advise_timeout(r, r->silent_ms);
+	return text_of(
+	    " The master is %s now. This Redis has not answered for %s, so before another restore, %s.",
+	    r->new_master, text_age(r->silent_ms), raise);
+}
+
 static const char *
 describe_data(const struct restore *r)
 {
+	if (has_moved(r) && r->stage >= SWAPPED)
+		return "Look at the new master's data, which may be the old data or the backup. Another restore would discard what clients have written since.";
 	switch (r->stage) {
 	case UNCHANGED:
 		break;
@@ -99,6 +126,10 @@ describe_data(const struct restore *r)
 		return text_of(
 		    "No file was replaced. %s has been told to stop, and will not start again by itself.",
 		    r->unit);
+	case UNSAVED:
+		return text_of(
+		    "Nothing was restored. %s is stopped, because a start as the master would erase the latest writes on its replicas. When «svipctl status» shows another master, or if no replica has the data: «systemctl start %s».",
+		    r->unit, text_shell(r->unit));
 	case STOPPED:
 		return text_of(
 		    "Nothing was restored. %s is stopped, and has its old files.", r->unit);
@@ -113,8 +144,6 @@ describe_data(const struct restore *r)
 		return "The backup is in place of Redis' files, but is not known to be loaded. Run this command again to finish the restore.";
 	case LOADED:
 		return "This Redis has loaded the backup, but the other hosts may still have the old data. Run this command again to finish the restore.";
-	case REPLACED:
-		return "Another host has the master now, and that may have the old data.";
 	case RESTORED:
 		return "The data is restored.";
 	}
@@ -126,7 +155,7 @@ describe_pause(const struct restore *r)
 {
 	if (!r->is_paused)
 		return "";
-	if (r->stage == SWAPPED || r->stage == LOADED)
+	if ((r->stage == SWAPPED || r->stage == LOADED) && !has_moved(r))
 		return " auto-failover stays paused, because svipd could otherwise undo the restore.";
 	return " auto-failover is still paused; this ends the pause: «svipctl auto-failover resume».";
 }
@@ -172,13 +201,17 @@ describe_result(const struct restore *r)
 }
 
 int
-restore_report_failure(const struct restore *r, const char *why)
+restore_report_failure(const struct restore *r, const char *reason)
 {
-	const char *state = text_of("%s%s%s", describe_data(r),
-	    r->n_old > 0 ? text_of(" The old files are in %s.", name_old_directory(r)) : "",
-	    describe_pause(r));
+	static char why[TEXT_MAX];
+	const char *state, *move;
 	json_t *result;
 
+	text_fit(why, sizeof(why), reason);
+	move = describe_move(r);
+	state = text_of("%s%s%s%s", describe_data(r), move,
+	    r->n_old > 0 ? text_of(" The old files are in %s.", name_old_directory(r)) : "",
+	    describe_pause(r));
 	progress_clear();
 	if (!r->target.given->json) {
 		warnx("%s", markup_plain(why));

@@ -91,7 +91,7 @@ read_stop_command(const char *commands)
 	return COMMAND_UNKNOWN;
 }
 
-/* systemctl shows a time as "500ms" or "1min 30s". Any longer one counts as no limit. */
+/* systemctl shows a time as "500ms" or "1min 30s". An hour or more counts as no limit. */
 static svip_ms
 read_stop_limit(const json_t *unit)
 {
@@ -162,14 +162,22 @@ restore_stop_check(const struct restore *r, svip_ms save_ms)
 
 /* ---- stopping and starting ---- */
 
-/* Redis goes on if it cannot save, and systemd may wait for it without end. */
+/*
+ * Redis goes on if it cannot save, and systemd may wait for it without end. A stop with a time limit
+ * is awaited, because somebody must start Redis again after systemd has killed it.
+ */
 static bool
 refuses_to_stop(const struct restore *r)
 {
-	struct target_info info = target_read_info(&r->target, &r->target.instance->redis);
-	bool refuses =
-	    info.reply != NULL && server_info_number(info.reply, "shutdown_in_milliseconds") <= 0;
+	struct target_info info;
+	bool refuses;
 
+	if (read_stop_limit(r->properties) != SVIP_NEVER ||
+	    strcmp(restore_server_read_unit(r, "SubState"), "stop-sigterm") != 0)
+		return false;
+	info = target_read_info(&r->target, &r->target.instance->redis);
+	refuses =
+	    info.reply != NULL && server_info_number(info.reply, "shutdown_in_milliseconds") <= 0;
 	freeReplyObject(info.reply);
 	return refuses;
 }

@@ -232,9 +232,7 @@ def test_running_it_again_finishes_a_restore_that_was_interrupted(make_cluster, 
 @pytest.mark.soak
 def test_a_restore_that_sentinel_undoes_is_a_failure(make_cluster):
     c, h1, h2, h3 = with_backup(make_cluster)
-    for name in c.nodes:
-        with c.redis(name, SENTINEL_PORT) as sentinel:
-            sentinel.call("SENTINEL", "SET", "mymaster", "down-after-milliseconds", 2000)
+    set_timeout(c, 2000)
     write(h1.path("/etc/systemd/system/redis-server.service.d/slow.conf"),
           "[Service]\nExecStartPre=+/bin/sh -c 'until [ -e /root/go ]; do sleep 0.2; done'\n")
     h1.sh("systemctl daemon-reload")
@@ -243,6 +241,7 @@ def test_a_restore_that_sentinel_undoes_is_a_failure(make_cluster):
     h1.sh("touch go")
     said = finish(process, 1)
     assert "Sentinel has replaced the master" in said and f"is {c.address(c.named())}:6379" in said
+    assert "SENTINEL SET mymaster down-after-milliseconds" in said and "would discard" in said
     assert "restored:" not in said and auto_failover(c) == "on"
     assert served(c, "newer49") != "h1"
 
@@ -276,9 +275,11 @@ def test_no_file_is_replaced_unless_redis_has_saved_its_data(make_cluster):
     fill(c, "h1", "newest")
     write(h1.path("/etc/stop-redis"), "#!/bin/sh\nkill -KILL $MAINPID\n", mode=0o755)
     change_unit(h1, "ExecStop=/bin/sh /etc/stop-redis")
+    h1.sh("svipctl auto-failover pause")  # Only Sentinel is left to keep the writes.
     result = restore(h1, "backup.rdb", status=1)
     assert "stopped without saving" in result["message"] and result["old_files"] is None
     assert served(c, "newest49") != "h1"
+    eventually(lambda: "role:slave" in h1.sh(f"redis-cli -a {REDIS_PASSWORD} INFO || :"), "Redis runs again", patience=60)
 
 
 @pytest.mark.soak
