@@ -20,7 +20,7 @@
 	"--property=Id,LoadState,ActiveState,UnitFileState,Job,MainPID,Type,ExecStart,"            \
 	"TimeoutStartUSec,LimitCORESoft,RestartUSec,DropInPaths,Environment,EnvironmentFiles,"     \
 	"User,Group,SubState,NRestarts,Before,Wants,WantedBy,RequiredBy,BoundBy,UpheldBy,"         \
-	"TriggeredBy,ExecStop,KillSignal,KillMode,TimeoutStopUSec,CanStart,CanStop,ExecMainCode"
+	"TriggeredBy,ExecStop,KillSignal,KillMode,TimeoutStopUSec,CanStart,CanStop,ExecMainCode,ConsistsOf,RequisiteOf"
 #define SYSTEMCTL(...) ((const char *[]){ "systemctl", __VA_ARGS__, NULL })
 
 enum { SHORT_LIMIT_S = 5, LIMIT_S = 60 };
@@ -115,9 +115,17 @@ units_control(const char *verb, const char *name)
 }
 
 const char *
-units_begin_job(const char *verb, const char *name)
+units_begin_start(const char *name)
 {
-	return run_systemctl(SYSTEMCTL(verb, "--no-block", "--", name), LIMIT_S, NULL);
+	return run_systemctl(SYSTEMCTL("start", "--no-block", "--", name), LIMIT_S, NULL);
+}
+
+const char *
+units_begin_lone_stop(const char *name)
+{
+	return run_systemctl(
+	    SYSTEMCTL("stop", "--no-block", "--job-mode=ignore-requirements", "--", name), LIMIT_S,
+	    NULL);
 }
 
 bool
@@ -135,9 +143,9 @@ units_lacks_recommendation(const json_t *unit, enum recommendation_unit_key key)
 	return shown != NULL && !rule->accepts(shown, field_text(unit, "Type", ""));
 }
 
-/* Adds the names in a list with spaces to a set. systemctl quotes a name that has a backslash. */
-static void
-add_names(json_t *set, const char *list)
+/* systemctl quotes a name that has a backslash. */
+void
+units_add_names(json_t *set, const char *list)
 {
 	while (*list != '\0') {
 		char name[NAME_MAX + 1];
@@ -163,7 +171,7 @@ units_are_ordered(const json_t *units, const char *first, const char *second)
 	for (void *i = json_object_iter(later); i != NULL; i = json_object_iter_next(later, i)) {
 		const json_t *unit = json_object_get(units, json_object_iter_key(i));
 
-		add_names(later, field_text(unit, "Before", ""));
+		units_add_names(later, field_text(unit, "Before", ""));
 	}
 	found = json_object_get(later, second) != NULL;
 	json_decref(later);
@@ -330,7 +338,7 @@ units_find_keeper(const json_t *units, const json_t *server)
 	json_t *wanted = json_object();
 	bool is_enabled;
 
-	add_names(wanted, field_text(server, "Wants", ""));
+	units_add_names(wanted, field_text(server, "Wants", ""));
 	is_enabled = json_object_get(wanted, name) != NULL;
 	json_decref(wanted);
 	if (!is_enabled)

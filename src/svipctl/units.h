@@ -34,14 +34,15 @@ json_t *units_read(void);
 /* The same within 60 s, for one unit in any state, or all loaded units that match a pattern. */
 json_t *units_read_any(const char *name);
 
-/* The next three return NULL, or why systemctl has failed. */
+/* The next four return NULL, or why systemctl has failed. */
 
 /* Runs `systemctl daemon-reload`, which restarts nothing. */
 const char *units_reload(void);
 /* Runs systemctl with a verb such as "start", and waits for up to 60 s. */
 const char *units_control(const char *verb, const char *name);
-/* Only begins a start or a stop. */
-const char *units_begin_job(const char *verb, const char *name);
+const char *units_begin_start(const char *name);
+/* Begins a stop that spreads only to units with BindsTo=, and not to those with Requires=. */
+const char *units_begin_lone_stop(const char *name);
 
 /* The state of the unit that runs `svipctl keep-edits` for a Redis. */
 enum units_keeper {
@@ -62,6 +63,9 @@ bool units_is_stopped(const char *state);
 
 /* Returns true if the unit is known to lack this recommended setting. */
 bool units_lacks_recommendation(const json_t *unit, enum recommendation_unit_key);
+
+/* Adds the names in a property such as Before to an object, as its keys. */
+void units_add_names(json_t *set, const char *list);
 
 /* Returns true if `first` is ordered before `second`, also through others. It then stops later. */
 bool units_are_ordered(const json_t *units, const char *first, const char *second);

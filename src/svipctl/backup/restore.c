@@ -217,6 +217,7 @@ load_backup(struct restore *r)
 		r->stage = LOADED;
 		progress_say(
 		    r->target.given, "loaded:   ", text_of("%s has the backup", r->target.name));
+		restore_dependents_start(r, false);
 		return NULL;
 	}
 	text_fit(kept, sizeof(kept), why);
@@ -232,11 +233,21 @@ check_interrupts(void)
 }
 
 static const char *
+check_dependents(const struct restore *r)
+{
+	json_t *stopped = restore_dependents_list(r, "stopped");
+	bool all_run = json_array_size(stopped) == 0;
+
+	json_decref(stopped);
+	return all_run ? NULL : "not all units that depend on Redis run again";
+}
+
+static const char *
 run_steps(struct restore *r)
 {
 	const char *why = check_again(r) ?: restore_files_copy(r) ?: restore_save_rehearse(r);
 
-	why = why ?: check_again(r);
+	why = why ?: restore_dependents_prepare(r) ?: check_again(r);
 	why = why ?: check_interrupts() ?: begin_pause(r) ?: restore_save_prepare_stop(r);
 	why = why ?: stop_server(r) ?: swap_files(r);
 	why = why ?: load_backup(r) ?: restore_proof_await_replicas(r);
@@ -246,7 +257,8 @@ run_steps(struct restore *r)
 	restore_cluster_read_pause(r);
 	if (r->persists_nothing)
 		restore_files_remove_snapshot(r);
-	return end_pause(r);
+	restore_dependents_start(r, true);
+	return end_pause(r) ?: check_dependents(r);
 }
 
 /*
@@ -279,6 +291,8 @@ clean_up(struct restore *r)
 		(void)end_pause(r);
 	if ((r->stage == UNSAVED || r->stage == STOPPED) && r->before != NULL)
 		start_with_old_files(r);
+	if (r->stage == RESTARTED || r->stage == SWAPPED || r->stage == LOADED)
+		restore_dependents_start(r, r->stage == LOADED);
 }
 
 /* ---- the command ---- */
@@ -316,10 +330,13 @@ restore_backup(const struct given *g)
 		errx(USAGE, "restore cannot ask with -j: add --yes or --dry-run");
 	if (!target_open(&r.target, g))
 		return FAILED;
-	r.file = r.directory = r.watch = -1;
+	r.file = r.directory = r.watch = r.drop_ins = -1;
 	r.evicted_keys = -1;
 	r.replicas = json_object();
+	r.dependents = json_object();
 	status = run_command(&r);
+	restore_dependents_finish(&r);
+	json_decref(r.dependents);
 	json_decref(r.replicas);
 	json_decref(r.properties);
 	json_decref(r.warnings);

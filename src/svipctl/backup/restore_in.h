@@ -2,14 +2,15 @@
 /*
  * What the files of `svipctl restore` share. Each needs only those below it, and backup_in.h:
  *
- *   restore          the command: its checks and its steps
- *   restore_report   its plan, its result, and what it says after a failure
- *   restore_proof    whether Redis has loaded the file, and the replicas have copied it
- *   restore_save     the snapshots that Redis writes during a restore
- *   restore_stop     stops and starts Redis' unit
- *   restore_server   the Redis before the restore: its unit and settings
- *   restore_files    the files in Redis' directory
- *   restore_cluster  whether svipd allows a restore here, and the pause of auto-failover
+ *   restore             the command: its checks and its steps
+ *   restore_report      its plan, its result, and what it says after a failure
+ *   restore_proof       whether Redis has loaded the file, and the replicas have copied it
+ *   restore_save        the snapshots that Redis writes during a restore
+ *   restore_stop        stops and starts Redis' unit
+ *   restore_dependents  the units that depend on it
+ *   restore_server      the Redis before the restore: its unit and settings
+ *   restore_files       the files in Redis' directory
+ *   restore_cluster     whether svipd allows a restore here, and the pause of auto-failover
  *
  * Every run does all steps, so running the command again finishes a restore from any state. A run
  * leaves only a mark for the next, which says that the pause is a restore's.
@@ -68,6 +69,10 @@ struct restore {
 	bool has_data;      /* it has finished loading; the next two need that */
 	long long keys_before;
 	bool has_save_points;
+
+	/* restore_dependents.c */
+	json_t *dependents; /* those that have run before the restore, by name */
+	int drop_ins;       /* the directory with the condition that blocks a start; -1: none */
 
 	/* restore_files.c */
 	int directory;
@@ -137,6 +142,22 @@ const char *restore_server_inspect(struct restore *);
 const char *restore_server_compare_files(const struct restore *, const redisReply *info);
 /* Returns a property of the unit as it is now, from text_of(); "" if it is unknown. */
 const char *restore_server_read_unit(const struct restore *, const char *property);
+
+/* ---- restore_dependents.c ---- */
+
+/* Lists them, and prepares the block if one could start Redis. That reloads systemd's units. */
+const char *restore_dependents_prepare(struct restore *);
+/* While Redis is blocked, systemd skips its start. Does nothing if no block was prepared. */
+void restore_dependents_block_start(const struct restore *, bool is_blocked);
+/* Removes what the block has added to the unit. */
+void restore_dependents_finish(const struct restore *);
+/*
+ * Starts those that no longer run, and so Redis, too. `only_failed` spares a unit that has stopped
+ * cleanly, which the operator may have wanted.
+ */
+void restore_dependents_start(struct restore *, bool only_failed);
+/* Returns an array with the names of those that it has "restarted", or has left "stopped". */
+json_t *restore_dependents_list(const struct restore *, const char *fate);
 
 /* ---- restore_stop.c ---- */
 

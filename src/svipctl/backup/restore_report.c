@@ -7,6 +7,7 @@
 
 #include <err.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "svipctl/field.h"
 #include "util/text.h"
@@ -160,6 +161,37 @@ describe_pause(const struct restore *r)
 	return " auto-failover is still paused; this ends the pause: «svipctl auto-failover resume».";
 }
 
+/* Returns the names of the dependent units with this fate, as words for a shell. */
+static const char *
+name_dependents(const struct restore *r, const char *fate)
+{
+	json_t *names = restore_dependents_list(r, fate);
+	const json_t *name;
+	char words[TEXT_MAX] = "";
+	size_t i;
+
+	json_array_foreach(names, i, name) {
+		size_t len = strlen(words);
+
+		snprintf(words + len, sizeof(words) - len, "%s%s", i > 0 ? " " : "",
+		    text_shell(json_string_value(name)));
+	}
+	json_decref(names);
+	return text_of("%s", words);
+}
+
+static const char *
+describe_dependents(const struct restore *r)
+{
+	const char *names = name_dependents(r, "stopped");
+
+	if (names[0] == '\0')
+		return "";
+	return text_of(
+	    " These units have run before, and do not run now: %s. See «systemctl status %s».",
+	    names, names);
+}
+
 static json_t *
 list_replicas(const struct restore *r)
 {
@@ -190,28 +222,35 @@ describe_result(const struct restore *r)
 {
 	bool is_planned = r->old[0] != '\0';
 
-	return json_pack("{s:b, s:s?, s:o?, s:o?, s:s?, s:b, s:o, s:o, s:o?}", "restored",
+	return json_pack("{s:b, s:s?, s:o?, s:o?, s:s?, s:b, s:o, s:o, s:o, s:o?}", "restored",
 	    r->stage == RESTORED, "unit", r->unit[0] != '\0' ? r->unit : NULL, "keys",
 	    is_planned ? json_integer(r->snapshot.keys) : NULL, "keys_before",
 	    r->has_data ? json_integer(r->keys_before) : NULL, "old_files",
 	    r->n_old > 0 || (is_planned && r->target.given->dry_run) ? name_old_directory(r) : NULL,
 	    "paused", r->is_paused, "replicas", list_replicas(r), "warnings",
-	    list_plain_warnings(r), "evicted_keys",
-	    r->evicted_keys >= 0 ? json_integer(r->evicted_keys) : NULL);
+	    list_plain_warnings(r), "stopped_units", restore_dependents_list(r, "stopped"),
+	    "evicted_keys", r->evicted_keys >= 0 ? json_integer(r->evicted_keys) : NULL);
+}
+
+static void
+append(char text[TEXT_MAX], const char *more)
+{
+	text_fit(text, TEXT_MAX, text_of("%s%s", text, more));
 }
 
 int
 restore_report_failure(const struct restore *r, const char *reason)
 {
-	static char why[TEXT_MAX];
-	const char *state, *move;
+	static char why[TEXT_MAX], state[TEXT_MAX];
 	json_t *result;
 
 	text_fit(why, sizeof(why), reason);
-	move = describe_move(r);
-	state = text_of("%s%s%s%s", describe_data(r), move,
-	    r->n_old > 0 ? text_of(" The old files are in %s.", name_old_directory(r)) : "",
-	    describe_pause(r));
+	text_fit(state, sizeof(state), describe_data(r));
+	append(state, describe_move(r));
+	append(state, describe_dependents(r));
+	if (r->n_old > 0)
+		append(state, text_of(" The old files are in %s.", name_old_directory(r)));
+	append(state, describe_pause(r));
 	progress_clear();
 	if (!r->target.given->json) {
 		warnx("%s", markup_plain(why));
@@ -230,7 +269,7 @@ print_success(const struct restore *r)
 {
 	const struct given *g = r->target.given;
 	const json_t *replica;
-	const char *address;
+	const char *address, *restarted;
 
 	json_object_foreach(r->replicas, address, replica)
 		progress_say(g, "replica:  ",
@@ -238,6 +277,10 @@ print_success(const struct restore *r)
 		        field_true(replica, "copied")
 		            ? "has the backup"
 		            : "cannot be reached, and keeps its old data until it reaches this master"));
+	restarted = name_dependents(r, "restarted");
+	if (restarted[0] != '\0')
+		progress_say(g, "note:     ",
+		    text_of("these units have stopped with Redis, and run again: %s", restarted));
 	if (r->evicted_keys > 0)
 		progress_say(g, "note:     ",
 		    text_of("Redis has already evicted %s, because of maxmemory",

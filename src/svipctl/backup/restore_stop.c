@@ -163,8 +163,8 @@ restore_stop_check(const struct restore *r, svip_ms save_ms)
 /* ---- stopping and starting ---- */
 
 /*
- * Redis goes on if it cannot save, and systemd may wait for it without end. A stop with a time limit
- * is awaited, because somebody must start Redis again after systemd has killed it.
+ * Redis goes on if it cannot save, and systemd may wait for it without end. A stop with a time
+ * limit is awaited, because somebody must start Redis again after systemd has killed it.
  */
 static bool
 refuses_to_stop(const struct restore *r)
@@ -195,7 +195,8 @@ restore_stop_server(const struct restore *r)
 		if (pid > 0)
 			(void)kill(pid, SIGTERM);
 	}
-	why = units_begin_job("stop", r->unit);
+	restore_dependents_block_start(r, true);
+	why = units_begin_lone_stop(r->unit);
 	while (why == NULL && !units_is_stopped(restore_server_read_unit(r, "ActiveState"))) {
 		progress_show(text_of("stopping Redis: %s%s", text_age(clock_ms() - began),
 		    progress_get_interrupts() > 0 ? "; interrupt again to leave it stopped" : ""));
@@ -206,6 +207,9 @@ restore_stop_server(const struct restore *r)
 			    "%s refuses to stop, as it does if it cannot save its data: correct what its log says; " RESTORE_AGAIN,
 			    r->target.name);
 	}
+	/* The keeper of edits must restart with Redis, to see which file that has loaded. */
+	if (why == NULL)
+		(void)units_control("stop", units_name_keeper(r->properties));
 	return why;
 }
 
@@ -213,6 +217,7 @@ restore_stop_server(const struct restore *r)
 const char *
 restore_stop_start_again(const struct restore *r)
 {
+	restore_dependents_block_start(r, false);
 	(void)units_control("reset-failed", r->unit);
-	return units_begin_job("start", r->unit);
+	return units_begin_start(r->unit);
 }

@@ -3,8 +3,8 @@
 
 import pytest
 from automatic import call
-from restores import QUICK, assert_restored, change_unit, follow, refusal, restore, with_backup
-from servers import REDIS_PASSWORD, needs_systemd
+from restores import QUICK, assert_restored, begin_restore, change_unit, finish, follow, refusal, restore, with_backup
+from servers import REDIS_PASSWORD, needs_systemd, write
 
 pytestmark = [pytest.mark.soak, pytest.mark.root, needs_systemd]
 
@@ -48,3 +48,26 @@ def test_the_command_line_of_the_unit_counts(make_cluster):
     change_unit(h1, f'Environment="SAVE=900 1"\n{START} --save $SAVE')
     restore(h1, "backup.rdb")
     assert call(c, "h1", "CONFIG", "GET", "save")[1] == "900 1" and h1.path("/var/lib/redis/dump.rdb").exists()
+
+
+def test_units_that_depend_on_redis_run_afterwards_and_do_not_start_it_early(make_cluster):
+    c, h1, h2, h3 = with_backup(make_cluster)
+    sleep, redis = "[Service]\nExecStart=/bin/sleep infinity\n", "redis-server.service\nAfter=redis-server.service\n"
+    units = {"exporter": f"Requires={redis}{sleep}", "bound": f"BindsTo={redis}{sleep}",
+             "second": f"Requires=bound.service\n{sleep}", "unused": f"Requires={redis}{sleep}",
+             "worker": f"Requires=redis-server.service\nStartLimitIntervalSec=0\n[Service]\nRestart=always\nExecStart={CLI} BLPOP jobs 0\n"}
+    for name, lines in units.items():
+        write(h1.path(f"/etc/systemd/system/{name}.service"), f"[Unit]\n{lines}")
+    change_unit(h1, "ExecStopPost=/bin/sleep 1")  # The worker restarts meanwhile.
+    h1.sh("systemctl start exporter bound second worker")
+    exporter = h1.sh("systemctl show -P MainPID exporter")
+    assert "run again: bound.service" in finish(begin_restore(h1, "--yes", "backup.rdb"), 0)
+    assert h1.sh("systemctl is-active bound second worker unused || :").split() == ["active"] * 3 + ["inactive"]
+    assert h1.sh("systemctl show -P MainPID exporter") == exporter and "svipctl-restore" not in h1.sh("systemctl cat redis-server")
+    assert_restored(c)
+
+    write(h1.path("/etc/systemd/system/bound.service.d/broken.conf"), "[Service]\nExecStartPre=/bin/false\n")
+    h1.sh("systemctl daemon-reload")
+    result = restore(h1, "backup.rdb", status=1)
+    assert "bound.service" in result["stopped_units"] and "bound.service" in result["state"]
+    assert result["restored"] and not result["paused"]
