@@ -20,7 +20,7 @@
 	"--property=Id,LoadState,ActiveState,UnitFileState,Job,MainPID,Type,ExecStart,"            \
 	"TimeoutStartUSec,LimitCORESoft,RestartUSec,DropInPaths,Environment,EnvironmentFiles,"     \
 	"User,Group,SubState,NRestarts,Before,Wants,WantedBy,RequiredBy,BoundBy,UpheldBy,"         \
-	"TriggeredBy,ExecStop,KillSignal,KillMode,TimeoutStopUSec,CanStart,CanStop,ExecMainCode,ConsistsOf,RequisiteOf"
+	"TriggeredBy,ExecStop,KillSignal,KillMode,TimeoutStopUSec,CanStart,CanStop,ExecMainCode,ConsistsOf,RequisiteOf,InvocationID"
 #define SYSTEMCTL(...) ((const char *[]){ "systemctl", __VA_ARGS__, NULL })
 
 enum { SHORT_LIMIT_S = 5, LIMIT_S = 60 };

@@ -244,6 +244,7 @@ backup_take(const struct given *g)
 	if (!target_open(&b.target, g))
 		return FAILED;
 	b.fd = -1;
+	progress_outlive_terminal();
 	progress_count_interrupts();
 	why = create_part(&b) ?: check_server(&b) ?: fetch_snapshot(&b) ?:
 	    snapshot_check(&b.checker, b.fd, "the snapshot", &b.snapshot) ?: publish_file(&b);

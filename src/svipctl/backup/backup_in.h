@@ -29,7 +29,9 @@ enum { END_MARK_BYTES = 40 }; /* of the mark that follows a snapshot in a diskle
 
 #define PROGRESS_INTERRUPTED "interrupted"
 
-/* From now on, SIGINT, SIGTERM and SIGHUP are only counted, so that the command can clean up. */
+/* From now on, a terminal or a reader of the output that has left does not end the work. */
+void progress_outlive_terminal(void);
+/* From now on, SIGINT and SIGTERM are only counted, so that the command can clean up. */
 void progress_count_interrupts(void);
 /* These return the interrupts so far. A wait is short, and an interrupt ends it. */
 int progress_wait(void);

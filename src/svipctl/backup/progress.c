@@ -18,20 +18,25 @@ static int interrupts;
 static bool is_shown;
 
 void
+progress_outlive_terminal(void)
+{
+	signal(SIGHUP, SIG_IGN);
+	signal(SIGPIPE, SIG_IGN);
+}
+
+void
 progress_count_interrupts(void)
 {
-	static const int signals[] = { SIGINT, SIGTERM, SIGHUP };
+	static const int signals[] = { SIGINT, SIGTERM };
 	struct sigaction action;
 
 	sigemptyset(&awaited);
 	for (size_t i = 0; i < sizeof(signals) / sizeof(signals[0]); i++) {
-		/* A blocked signal would arrive even if nohup(1) has it ignored. */
+		/* A blocked signal would arrive even if the shell has it ignored. */
 		if (sigaction(signals[i], NULL, &action) == 0 && action.sa_handler != SIG_IGN)
 			sigaddset(&awaited, signals[i]);
 	}
 	sigprocmask(SIG_BLOCK, &awaited, NULL);
-	/* A reader of the output that has left must not end the work half-way. */
-	signal(SIGPIPE, SIG_IGN);
 }
 
 static int
@@ -40,8 +45,7 @@ receive_signal(long wait_ms)
 	int number =
 	    sigtimedwait(&awaited, NULL, &(struct timespec){ .tv_nsec = wait_ms * 1000000 });
 
-	/* The loss of a terminal can send SIGHUP twice. */
-	if (number == SIGINT || number == SIGTERM || (number == SIGHUP && interrupts == 0))
+	if (number != -1)
 		interrupts++;
 	return interrupts;
 }

@@ -289,6 +289,10 @@ clean_up(struct restore *r)
 	restore_cluster_read_pause(r);
 	if (has_moved || (r->stage <= STOPPED && has_paused))
 		(void)end_pause(r);
+	else if (r->stage >= SWAPPED)
+		(void)restore_files_set_mark(r, false);
+	if (r->stage == LOADED && r->persists_nothing)
+		restore_files_remove_snapshot(r);
 	if ((r->stage == UNSAVED || r->stage == STOPPED) && r->before != NULL)
 		start_with_old_files(r);
 	if (r->stage == RESTARTED || r->stage == SWAPPED || r->stage == LOADED)
@@ -328,6 +332,7 @@ restore_backup(const struct given *g)
 
 	if (g->json && !g->yes && !g->dry_run)
 		errx(USAGE, "restore cannot ask with -j: add --yes or --dry-run");
+	progress_outlive_terminal();
 	if (!target_open(&r.target, g))
 		return FAILED;
 	r.file = r.directory = r.watch = r.drop_ins = -1;

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "os/clock.h"
+#include "svipctl/field.h"
 #include "util/text.h"
 
 enum { CHUNK = 16 * MB };
@@ -418,10 +419,25 @@ restore_files_swap_back(struct restore *r)
 
 /* ---- the mark ---- */
 
+/* systemd gives each start of a unit a new id. */
+static const char *
+name_invocation(const struct restore *r)
+{
+	return text_of("invocation-%s", field_text(r->properties, "InvocationID", ""));
+}
+
+/*
+ * Once Redis has run again, the operator may have ended that pause, and begun another. Until then,
+ * svipd would have answered the end of the pause with a failover.
+ */
 bool
 restore_files_have_mark(const struct restore *r)
 {
-	return exists(r->directory, name_mark(r));
+	char invocation[NAME_MAX + 1] = "";
+
+	return !field_is(r->properties, "ActiveState", "active") &&
+	       readlinkat(r->directory, name_mark(r), invocation, sizeof(invocation) - 1) > 0 &&
+	       strcmp(invocation, name_invocation(r)) == 0;
 }
 
 const char *
@@ -433,7 +449,7 @@ restore_files_set_mark(const struct restore *r, bool present)
 	if (!present)
 		return NULL;
 	local_assume_user(&r->layout.user);
-	is_made = mknodat(r->directory, name_mark(r), S_IFREG | 0600, 0) == 0;
+	is_made = symlinkat(name_invocation(r), r->directory, name_mark(r)) == 0;
 	(void)fsync(r->directory);
 	return local_resume_own_user(is_made ? NULL : explain_error(r, name_mark(r), "created"));
 }

@@ -12,8 +12,8 @@
  *   restore_files       the files in Redis' directory
  *   restore_cluster     whether svipd allows a restore here, and the pause of auto-failover
  *
- * Every run does all steps, so running the command again finishes a restore from any state. A run
- * leaves only a mark for the next, which says that the pause is a restore's.
+ * Every run does all steps, so running the command again finishes a restore from any state. But
+ * once Redis may have loaded the backup, that would discard new writes, so no message advises it.
  */
 #ifndef RESTORE_IN_H
 #define RESTORE_IN_H
@@ -131,6 +131,7 @@ bool restore_files_were_read(const struct restore *);
 /* Removes the new snapshot, which a Redis without persistence would load again at each start. */
 void restore_files_remove_snapshot(const struct restore *);
 
+/* The mark says that the pause is a restore's. It counts only while Redis stays stopped. */
 bool restore_files_have_mark(const struct restore *);
 const char *restore_files_set_mark(const struct restore *, bool present);
 
@@ -138,8 +139,8 @@ const char *restore_files_set_mark(const struct restore *, bool present);
 
 /* Fills in the fields of this file. Fails unless the next start would be that of a master. */
 const char *restore_server_inspect(struct restore *);
-/* Fails if a running Redis names other files than the layout has. */
-const char *restore_server_compare_files(const struct restore *, const redisReply *info);
+/* Returns a setting by which a running Redis has other files than the layout, or NULL. */
+const char *restore_server_find_difference(const struct restore *, const redisReply *info);
 /* Returns a property of the unit as it is now, from text_of(); "" if it is unknown. */
 const char *restore_server_read_unit(const struct restore *, const char *property);
 

@@ -31,10 +31,12 @@ compute_deadline(const struct restore *r)
 static const char *
 check_load(struct restore *r, const redisReply *info)
 {
-	const char *why = restore_server_compare_files(r, info);
+	const char *setting = restore_server_find_difference(r, info);
 
-	if (why != NULL)
-		return why;
+	if (setting != NULL)
+		return text_of(
+		    "%s has started with another value of %s than its configuration has shown: see «systemctl cat %s»",
+		    r->target.name, setting, text_shell(r->unit));
 	if (server_info_number(info, "process_id") != atoll(restore_server_read_unit(r, "MainPID")))
 		return text_of("%s answers, but is not the process of %s", r->target.name, r->unit);
 	if (!restore_files_were_read(r))
@@ -158,6 +160,37 @@ ask_sentinels(struct restore *r)
 
 /* ---- whether they have the data ---- */
 
+static bool
+was_connected(const struct restore *r, const struct svip_host *host)
+{
+	for (int i = 0; i < server_info_number(r->before, "connected_slaves"); i++) {
+		struct replication_replica listed;
+
+		if (replication_reply_replica(r->before, i, &listed) &&
+		    svip_host_same(&listed.host, host))
+			return true;
+	}
+	return false;
+}
+
+/* A replica without a link does not show whose it is. One with a link has its master's id. */
+static bool
+may_be_own_replica(const struct restore *r, const redisReply *info)
+{
+	return server_info_is(info, "role", "slave") &&
+	       (!server_info_is(info, "master_link_status", "up") ||
+	           server_info_is(
+	               info, "master_replid", server_info_text(r->before, "master_replid")));
+}
+
+/* Sentinel never forgets a replica, and another server may have that address by now. */
+static bool
+is_absent(const struct restore *r, const struct svip_host *host, const struct target_info *info)
+{
+	return info->failure == CONN_UNREACHABLE ||
+	       (!was_connected(r, host) && !may_be_own_replica(r, info->reply));
+}
+
 /* Each start of a master makes a new replication id, and a replica adopts it only with the data. */
 static void
 examine_replica(const struct restore *r, json_t *replica, const redisReply *master)
@@ -176,7 +209,7 @@ examine_replica(const struct restore *r, json_t *replica, const redisReply *mast
 	json_object_set_new(replica, "copied", json_boolean(has_copied));
 	json_object_set_new(replica, "is_down",
 	    json_boolean(
-	        info.failure == CONN_UNREACHABLE && json_object_get(replica, "confirms") == NULL));
+	        json_object_get(replica, "confirms") == NULL && is_absent(r, &host, &info)));
 	freeReplyObject(info.reply);
 }
 

@@ -12,6 +12,10 @@
 #include "svipctl/field.h"
 #include "util/text.h"
 
+/* Clients may write as soon as Redis has loaded the backup. */
+#define DISCARDS                                                                                   \
+	"«svipctl wait-ready 300» waits for that. Another restore would discard the writes since the load."
+
 static const char *
 name_old_directory(const struct restore *r)
 {
@@ -142,9 +146,9 @@ describe_data(const struct restore *r)
 		    "%s is stopped, and must not be started by hand, because it lacks some of its files. Run this command again to finish the restore.",
 		    r->unit);
 	case SWAPPED:
-		return "The backup is in place of Redis' files, but is not known to be loaded. Run this command again to finish the restore.";
+		return "The backup is in place of Redis' files, but is not known to be loaded. Redis' log shows whether it is. If so, the replicas copy it by themselves, and " DISCARDS;
 	case LOADED:
-		return "This Redis has loaded the backup, but the other hosts may still have the old data. Run this command again to finish the restore.";
+		return "This Redis has loaded the backup, but the other hosts may still have the old data. They copy it by themselves, and " DISCARDS;
 	case RESTORED:
 		return "The data is restored.";
 	}
@@ -157,7 +161,7 @@ describe_pause(const struct restore *r)
 	if (!r->is_paused)
 		return "";
 	if ((r->stage == SWAPPED || r->stage == LOADED) && !has_moved(r))
-		return " auto-failover stays paused, because svipd could otherwise undo the restore.";
+		return " auto-failover stays paused, because svipd could otherwise undo the restore. When the replicas have the backup: «svipctl auto-failover resume».";
 	return " auto-failover is still paused; this ends the pause: «svipctl auto-failover resume».";
 }
 
@@ -276,7 +280,7 @@ print_success(const struct restore *r)
 		    text_of("%s %s", address,
 		        field_true(replica, "copied")
 		            ? "has the backup"
-		            : "cannot be reached, and keeps its old data until it reaches this master"));
+		            : "cannot be reached or is no replica, and keeps its old data until it follows this master"));
 	restarted = name_dependents(r, "restarted");
 	if (restarted[0] != '\0')
 		progress_say(g, "note:     ",

@@ -222,7 +222,7 @@ restore_server_read_unit(const struct restore *r, const char *property)
 /* ---- the running Redis ---- */
 
 const char *
-restore_server_compare_files(const struct restore *r, const redisReply *info)
+restore_server_find_difference(const struct restore *r, const redisReply *info)
 {
 	const struct restore_layout *l = &r->layout;
 	const char *const settings[][2] = { { "dbfilename", l->snapshot },
@@ -240,11 +240,7 @@ restore_server_compare_files(const struct restore *r, const redisReply *info)
 		        settings[i][1]) != 0)
 			differs = settings[i][0];
 	}
-	if (differs == NULL)
-		return NULL;
-	return text_of(
-	    "%s runs with another value of %s than the configuration of %s has: make the two agree; " RESTORE_AGAIN,
-	    r->target.name, differs, r->unit);
+	return differs;
 }
 
 static const char *
@@ -252,14 +248,18 @@ inspect_running(struct restore *r, json_t *units, const redisReply *info)
 {
 	struct svip_host master = server_info_master(info);
 	const json_t *unit;
-	const char *why;
+	const char *why, *setting;
 
 	if (server_info_is(info, "role", "slave"))
 		return restore_cluster_refuse_host(r, text_host(&master));
 	why = find_running_unit(r, units, info, &unit) ?: read_unit(r, unit);
-	why = why ?: restore_server_compare_files(r, info);
 	if (why != NULL)
 		return why;
+	setting = restore_server_find_difference(r, info);
+	if (setting != NULL)
+		return text_of(
+		    "%s runs with another value of %s than the configuration of %s has: make the two agree; " RESTORE_AGAIN,
+		    r->target.name, setting, r->unit);
 	r->has_data = server_info_is(info, "loading", "0");
 	r->keys_before = target_count_keys(info);
 	r->has_save_points =

@@ -199,7 +199,7 @@ def test_the_old_files_return_if_redis_cannot_load_the_backup(make_cluster, pers
 
 @pytest.mark.soak
 @pytest.mark.parametrize("persistence", ["snapshot", "aof"])
-def test_running_it_again_finishes_a_restore_that_was_interrupted(make_cluster, persistence):
+def test_what_it_advises_finishes_a_restore_that_was_interrupted(make_cluster, persistence):
     c, h1, h2, h3 = with_backup(make_cluster, QUICK + PERSISTENCE[persistence])
     call(c, "h2", "CONFIG", "SET", "masterauth", "outdated")  # No run can succeed yet.
     write(h1.path("/etc/systemd/system/redis-server.service.d/slow.conf"),
@@ -214,19 +214,57 @@ def test_running_it_again_finishes_a_restore_that_was_interrupted(make_cluster, 
 
     interrupt_the_stop("KILL").communicate()
     assert auto_failover(c) == "paused"
+    assert "an unfinished restore has paused" in finish(begin_restore(h1, "--dry-run", "backup.rdb"), 3)
     process = begin_restore(h1, "--yes", "backup.rdb")
     await_line(process, "waiting:")
     h1.sh("kill -TERM $(cat pid)")
-    assert "This Redis has loaded the backup, but the other hosts may still" in finish(process, 1)
+    said = finish(process, 1)
+    assert "This Redis has loaded the backup" in said and "wait-ready" in said and "again" not in said
     said = finish(interrupt_the_stop("TERM"), 1)
-    assert "Run this command again" in said and "auto-failover stays paused" in said
+    assert "auto-failover stays paused" in said and "auto-failover resume" in said and "again" not in said
     eventually(lambda: keys(c, ["h1"]) == [["old"]], "the interrupt has not left Redis stopped", patience=30)
 
     call(c, "h2", "CONFIG", "SET", "masterauth", REDIS_PASSWORD)
-    h1.sh("rm /etc/systemd/system/redis-server.service.d/slow.conf; systemctl daemon-reload")
-    assert "an unfinished restore has paused" in finish(begin_restore(h1, "--yes", "backup.rdb"), 0)
+    h1.sh("svipctl wait-ready 300; svipctl auto-failover resume")
     assert_restored(c)
     h1.sh("grep -rq newer49 /var/lib/redis/before-restore-*; ! ls /var/lib/redis/restore-*")
+
+
+@pytest.mark.soak
+def test_a_lost_terminal_ends_nothing_and_a_killed_run_has_no_claim_on_a_later_pause(make_cluster):
+    c, h1, h2, h3 = with_backup(make_cluster)
+
+    def send_while_waiting(name):
+        call(c, "h2", "CONFIG", "SET", "masterauth", "outdated")
+        process = begin_restore(h1, "--yes", "backup.rdb")
+        await_line(process, "waiting:")
+        process.stdout.close()
+        h1.sh(f"kill -{name} $(cat pid)")
+        call(c, "h2", "CONFIG", "SET", "masterauth", REDIS_PASSWORD)
+        return process.wait(timeout=200)
+
+    send_while_waiting("HUP")
+    assert_restored(c)
+    send_while_waiting("KILL")
+    h1.sh("svipctl wait-ready 90; svipctl auto-failover resume; svipctl auto-failover pause; systemctl stop redis-server")
+    assert restore(h1, "backup.rdb")["paused"] and auto_failover(c) == "paused"
+
+
+@pytest.mark.soak
+def test_another_server_at_the_address_of_a_former_replica_is_not_waited_for(make_cluster):
+    c, h1, h2, h3 = with_backup(make_cluster)
+
+    def start_others(*options):
+        for port, option in zip((6390, 6391), options):
+            h3.sh(f"systemd-run -q --unit other{port} redis-server --port {port} --dir /tmp --dbfilename {port}.rdb"
+                  f" --protected-mode no --requirepass {REDIS_PASSWORD} {option}")
+
+    start_others(*[f"--masterauth {REDIS_PASSWORD} --replica-priority 0 --replicaof {c.address('h1')} 6379"] * 2)
+    eventually(lambda: all(view["replicas"] == 4 for view in c.views().values()), c.views, patience=60)
+    h3.sh("systemctl stop other6390 other6391")
+    start_others("--requirepass theirs", "--rename-command SLAVEOF hidden --rename-command REPLICAOF secret")
+    assert sorted(replica["copied"] for replica in restore(h1, "backup.rdb")["replicas"]) == [False, False, True, True]
+    assert_restored(c)
 
 
 @pytest.mark.soak
