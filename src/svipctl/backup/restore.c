@@ -192,6 +192,7 @@ swap_files(struct restore *r)
 {
 	const char *why = restore_files_swap(r);
 
+	r->backup_date = restore_files_date_snapshot(r);
 	if (why == NULL)
 		r->stage = SWAPPED;
 	else if (r->n_old > 0)
@@ -215,6 +216,9 @@ load_backup(struct restore *r)
 
 	if (result == LOAD_DONE) {
 		r->stage = LOADED;
+		/* This Redis also shows a value that the unit hides in a variable. */
+		r->persists_nothing |= !r->layout.has_aof &&
+		                       target_get_setting(&r->target, "save", "unknown")[0] == '\0';
 		progress_say(
 		    r->target.given, "loaded:   ", text_of("%s has the backup", r->target.name));
 		restore_dependents_start(r, false);

@@ -81,6 +81,10 @@ struct restore {
 	long long room; /* the bytes that are free for the last snapshot of the old data */
 	int watch;      /* inotify, for reads of the new file */
 
+	/* restore_save.c: the first snapshot after the load */
+	struct timespec backup_date; /* of the copy that Redis has loaded */
+	enum { SAVE_NOT_ASKED, SAVE_ASKED, SAVE_REFUSED } save;
+
 	/* restore_cluster.c */
 	enum { PAUSE_UNNEEDED, PAUSE_OPERATORS, PAUSE_EARLIER, PAUSE_TO_BEGIN } pause;
 	bool is_paused;
@@ -181,6 +185,13 @@ bool restore_save_may_be_slow(const struct restore *);
 const char *restore_save_rehearse(const struct restore *);
 /* Waits until Redis can stop, and makes it save its data when it does. */
 const char *restore_save_prepare_stop(struct restore *);
+/*
+ * The backup has the old replication id and offset. If Redis started from it again after a power
+ * cut, svipd would prefer a replica that was off, and has the old data. So Redis must replace it.
+ */
+bool restore_save_is_due(const struct restore *);
+/* Has Redis begin that snapshot if it is due. `info` is Redis' latest. Fails if the save has. */
+const char *restore_save_request(struct restore *, const redisReply *info);
 
 /* ---- restore_proof.c ---- */
 
@@ -197,6 +208,6 @@ void restore_report_plan(struct restore *);
 /* Returns the exit status. */
 int restore_report_failure(const struct restore *, const char *why);
 /* Reports a success, or that nothing was changed. */
-void restore_report_end(const struct restore *);
+void restore_report_end(struct restore *);
 
 #endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Waits for the proof that a restore has succeeded. Must change nothing, and must not take silence
- * for success.
+ * Waits for the proof that a restore has succeeded. Must not take silence for success.
  */
 #include "restore_in.h"
 
@@ -15,6 +14,7 @@
 #include "wire/replication_reply.h"
 
 enum { LIMIT_MS = 300000, LIMIT_MS_PER_MB = 1000, UNIT_POLL_MS = 500 };
+enum { CONNECT_MS = 3000 }; /* A replica tries to reach its master once a second. */
 
 static svip_ms
 compute_deadline(const struct restore *r)
@@ -259,7 +259,25 @@ find_obstacle(struct restore *r, const redisReply *master, enum target_place whe
 	lagging = find_lagging_replica(r, master, false) ?: find_lagging_replica(r, master, true);
 	if (lagging != NULL)
 		return text_of("the replica %s has not copied the data yet", lagging);
-	return lacks_any_copy(r) ? "no replica runs: start Redis on the other hosts" : NULL;
+	if (lacks_any_copy(r))
+		return "no replica runs: start Redis on the other hosts";
+	return restore_save_is_due(r) && r->save != SAVE_REFUSED
+	           ? "Redis has not saved the restored data yet"
+	           : NULL;
+}
+
+/*
+ * Redis writes one snapshot at a time, and clients may be waiting for a replica. So the replicas'
+ * snapshot comes first, and Redis saves its own while they load that.
+ */
+static bool
+has_served_replicas(const redisReply *master, svip_ms began)
+{
+	struct replication_info info;
+
+	(void)replication_reply_info(master, &info);
+	return replication_count_online(&info) > 0 ||
+	       (info.n == 0 && clock_ms() - began >= CONNECT_MS);
 }
 
 static const char *
@@ -302,6 +320,8 @@ restore_proof_await_replicas(struct restore *r)
 		bool is_proven;
 
 		why = check_master(r, info.reply, where);
+		if (why == NULL && has_served_replicas(info.reply, began))
+			why = restore_save_request(r, info.reply);
 		is_proven =
 		    why == NULL && is_complete && info.reply != NULL && where == MASTER_HERE;
 		if (why == NULL && !is_proven)

@@ -156,6 +156,14 @@ describe_data(const struct restore *r)
 }
 
 static const char *
+advise_save(const struct restore *r)
+{
+	return text_of(
+	    "Until Redis has saved the restored data, a power cut could undo the restore: «%s BGSAVE».",
+	    target_get_cli(&r->target));
+}
+
+static const char *
 describe_pause(const struct restore *r)
 {
 	if (!r->is_paused)
@@ -252,6 +260,8 @@ restore_report_failure(const struct restore *r, const char *reason)
 	text_fit(state, sizeof(state), describe_data(r));
 	append(state, describe_move(r));
 	append(state, describe_dependents(r));
+	if (r->stage >= SWAPPED && !has_moved(r) && restore_save_is_due(r))
+		append(state, text_of(" %s", advise_save(r)));
 	if (r->n_old > 0)
 		append(state, text_of(" The old files are in %s.", name_old_directory(r)));
 	append(state, describe_pause(r));
@@ -298,8 +308,12 @@ print_success(const struct restore *r)
 }
 
 void
-restore_report_end(const struct restore *r)
+restore_report_end(struct restore *r)
 {
+	if (r->stage == RESTORED && restore_save_is_due(r)) {
+		json_array_append_new(r->warnings, json_string(advise_save(r)));
+		progress_say(r->target.given, "warning:  ", advise_save(r));
+	}
 	progress_clear();
 	if (r->target.given->json)
 		target_print_result(&r->target, describe_result(r));

@@ -14,9 +14,12 @@
 
 /* A save point that is never reached. It only makes Redis save when it stops. */
 #define SAVE_AT_STOP "2000000000 2000000000"
+/* A save point that is reached within a second or two. */
+#define SAVE_AT_ONCE "1 0"
 
 enum {
 	CHILD_LIMIT_MS = 600000,
+	SAVE_POINT_MS = 3000,
 	LARGE_BYTES = 64 * MB, /* A sound machine saves less than this within about a second. */
 };
 
@@ -150,4 +153,60 @@ restore_save_prepare_stop(struct restore *r)
 	why = r->layout.has_aof ? await_rewrite(r) : NULL;
 	why = why ?: allow_saving(r, "shutdown-on-sigterm") ?: allow_saving(r, "shutdown-on-sigint");
 	return why != NULL || r->has_save_points ? why : set_running(r, "save", SAVE_AT_STOP);
+}
+
+/* ---- the first snapshot after the load ---- */
+
+bool
+restore_save_is_due(const struct restore *r)
+{
+	return !r->persists_nothing && !r->layout.has_aof &&
+	       !restore_files_have_new_snapshot(r, r->backup_date);
+}
+
+static bool
+is_saving(const struct restore *r)
+{
+	struct target_info info = target_read_info(&r->target, &r->target.instance->redis);
+	bool saves = server_info_is(info.reply, "rdb_bgsave_in_progress", "1");
+
+	freeReplyObject(info.reply);
+	return saves;
+}
+
+/* The recommended user for svipd may change settings, but may not send BGSAVE. */
+static bool
+save_by_save_point(const struct restore *r)
+{
+	svip_ms deadline = clock_ms() + SAVE_POINT_MS;
+	char points[TEXT_MAX];
+
+	text_fit(points, sizeof(points), target_get_setting(&r->target, "save", ""));
+	if (points[0] == '\0' ||
+	    target_send_command(&r->target, "CONFIG SET save %s", SAVE_AT_ONCE) != NULL)
+		return false;
+	while (restore_save_is_due(r) && !is_saving(r) && clock_ms() < deadline)
+		(void)progress_wait();
+	(void)target_send_command(&r->target, "CONFIG SET save %s", points);
+	return true;
+}
+
+const char *
+restore_save_request(struct restore *r, const redisReply *info)
+{
+	const char *why;
+
+	if (r->save == SAVE_REFUSED || !server_info_is(info, "rdb_bgsave_in_progress", "0") ||
+	    !restore_save_is_due(r))
+		return NULL;
+	if (r->save == SAVE_ASKED && server_info_is(info, "rdb_last_bgsave_status", "err"))
+		return text_of(
+		    "%s cannot save the restored data: correct what its log says", r->target.name);
+	why = target_send_command(&r->target, "BGSAVE");
+	if (why != NULL &&
+	    (strstr(why, "NOPERM") != NULL || strstr(why, "unknown command") != NULL))
+		r->save = save_by_save_point(r) ? SAVE_ASKED : SAVE_REFUSED;
+	else if (why == NULL)
+		r->save = SAVE_ASKED;
+	return NULL;
 }

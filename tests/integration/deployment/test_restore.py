@@ -404,3 +404,22 @@ def test_valkey_refuses_the_file_of_a_newer_redis_until_the_advice_is_followed(m
     follow(h1, refusal(h1, "--dry-run", "foreign.rdb"), "printf")
     restore(h1, "foreign.rdb")
     assert_restored(c)
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("redis, rule", [("", "+bgsave"), ("", "-bgsave"), ("appendonly yes\n", "+bgsave")],
+                         ids=["snapshot", "without BGSAVE", "append-only file"])
+def test_a_host_that_was_off_does_not_undo_the_restore_after_a_power_cut(make_cluster, redis, rule):
+    c, *hosts = with_backup(make_cluster, f"{QUICK}{redis}user default on >{REDIS_PASSWORD} ~* &* +@all {rule}\n")
+    h1, h2, h3 = hosts
+    h3.sh(f"until redis-cli -a {REDIS_PASSWORD} EXISTS newer49 | grep -qx 1; do sleep 0.1; done; redis-cli -a {REDIS_PASSWORD} SAVE")
+    points = call(c, "h1", "CONFIG", "GET", "save")
+    h3.switch_off()
+    assert restore(h1, "backup.rdb")["warnings"] == [] and call(c, "h1", "CONFIG", "GET", "save") == points
+    for host in h2, h1:
+        host.switch_off()
+    for host in reversed(hosts):
+        host.switch_on()
+    for host in hosts:
+        host.sh("svipctl wait-ready 100")
+    assert keys(c) == [["old"]] * 3
