@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Asks and controls systemd with systemctl(1). Must print nothing, and never wait for a systemd that
- * hangs.
+ * Asks and controls systemd with systemctl(1). Must print nothing, and never wait for a systemd
+ * that hangs.
  */
 #include "units.h"
 

@@ -93,8 +93,8 @@ examine(const struct restore *r, const char *name)
 /* ---- before the restore ---- */
 
 /*
- * The copy needs room. So does the last snapshot of the old data, and later one of the new. Data can
- * take many times as much memory as its snapshot, so this goes by the present snapshot.
+ * The copy needs room. So does the last snapshot of the old data, and later one of the new. Data
+ * can take many times as much memory as its snapshot, so this goes by the present snapshot.
  */
 static const char *
 check_room(struct restore *r)

@@ -140,8 +140,8 @@ allow_saving(const struct restore *r, const char *setting)
 }
 
 /*
- * An append-only file may be damaged or missing, so the old data always gets a snapshot. Only a save
- * point also covers a unit that stops Redis with the command SHUTDOWN.
+ * An append-only file may be damaged or missing, so the old data always gets a snapshot. Only a
+ * save point also covers a unit that stops Redis with the command SHUTDOWN.
  */
 const char *
 restore_save_prepare_stop(struct restore *r)

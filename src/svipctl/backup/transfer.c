@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Fetches a snapshot with SYNC, as a replica would. Must write nothing but the snapshot to the file,
- * and must not judge its content.
+ * Fetches a snapshot with SYNC, as a replica would. Must write nothing but the snapshot to the
+ * file, and must not judge its content.
  */
 #include "backup_in.h"
 
@@ -71,7 +71,7 @@ request_snapshot(struct transfer *x)
 	const char *const options[][2] = {
 		{ "capa", "eof" },   /* The snapshot need not pass through the server's disk. */
 		{ "rdb-only", "1" }, /* No later writes are to follow it. */
-		/* Sentinel remembers every replica of a master for good, unless its port is invalid. */
+		/* Sentinel remembers a replica for good, unless its port is invalid. */
 		{ "listening-port", "-1" },
 		/* Otherwise Valkey uses an old format, which cannot hold all types of data. */
 		{ "version", x->valkey_version },

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Finds the value of a setting with which a Redis would start. Must not ask the server, which may be
- * down, or may run with another value.
+ * Finds the value of a setting with which a Redis would start. Must not ask the server, which may
+ * be down, or may run with another value.
  */
 #include "next_start.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * What the next start of a Redis would load: its command line, then its redis.conf with the includes,
- * then the built-in value. That includes edits which the running Redis has not loaded.
+ * What the next start of a Redis would load: its command line, then its redis.conf with the
+ * includes, then the built-in value. Edits count that the running Redis has not loaded.
  */
 #ifndef SHARED_NEXT_START_H
 #define SHARED_NEXT_START_H
@@ -27,7 +27,7 @@ struct next_start_setting {
 const char *next_start_find(
     const struct next_start *, const char *name, const char *alias, struct next_start_setting *);
 
-/* Returns the built-in value of a setting on which the loading of data depends, and otherwise "". */
+/* Returns the built-in value of a setting on which the loading of data depends, or else "". */
 const char *next_start_get_built_in(const char *name);
 /* Returns a word as CONFIG GET spells it: "1048576" for "1mb", and "yes" for "Yes". */
 const char *next_start_spell_value(const char *word);
