@@ -105,6 +105,8 @@ def test_a_restore_by_hand_stays_only_with_the_pause(make_cluster, redis, file, 
     h1.type("svipctl wait-ready 300")
     h1.type("$R-cli ROLE", says="^master" if paused else "^slave")
     h1.type("svipctl auto-failover resume")
+    if paused and file == "dump.rdb":
+        h1.type("$R-cli BGSAVE", says="Background saving started")
     time.sleep(4)  # auto-failover would have acted
     assert keys(c) == [["old"] if paused else sorted([*newer, "old"])] * 3
 
