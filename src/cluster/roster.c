@@ -5,11 +5,16 @@
  */
 #include "roster.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "os/clock.h"
+#include "os/crypto.h"
+#include "runtime/context.h"
+#include "target_share.h"
 #include "user_list.h"
+#include "util/text.h"
 #include "wire/config_reply.h"
 
 enum {
@@ -22,6 +27,7 @@ enum {
 	STARTING_S = 20,      /* with up to 15 masters, svipd asks each replica twice meanwhile */
 	TAG_USERS = PROFILE_SETTINGS,
 	TAG_MASTERAUTH,
+	TAG_PASSWORDS,
 	/* What a thorough survey reads. The rest matters only if INFO says so. */
 	COMPARED =
 	    ((1 << TAG_MASTERAUTH) - 1) &
@@ -177,6 +183,74 @@ deny(struct roster_entry *e, uint64_t tag)
 }
 
 static void
+share_masterauth(const struct roster *all, enum masterauth found)
+{
+	target_share_flag(
+	    all->instance, TARGET_MASTERAUTH, found == MASTERAUTH_SET || found == MASTERAUTH_STALE);
+	target_share_flag(all->instance, TARGET_NO_MASTERAUTH,
+	    found == MASTERAUTH_EMPTY || found == MASTERAUTH_STALE);
+}
+
+static void
+on_passwords(void *ctx, uint64_t hash, const struct redisReply *reply, svip_ms asked)
+{
+	struct roster_entry *e = ((struct probe *)ctx)->ctx;
+
+	if (reply == NULL)
+		return;
+	if (replication_reply_forbidden(reply))
+		deny(e, TAG_PASSWORDS);
+	share_masterauth(e->of, config_reply_lacks_password(reply, text_of("%016" PRIx64, hash))
+	                            ? MASTERAUTH_STALE
+	                            : MASTERAUTH_SET);
+}
+
+/* A denied command adds to ACL LOG. The ACL user of svipd.conf(5) may not send ACL GETUSER. */
+static bool
+may_read_passwords(const struct roster_entry *e)
+{
+	const struct context *d = context_get();
+	const char *user = set_redis_auth(d->set, d->slot[e->of->instance].conf)->user;
+
+	return (user[0] == '\0' || strcmp(user, "default") == 0) &&
+	       (e->denied & (1u << TAG_USERS | 1u << TAG_PASSWORDS)) == 0;
+}
+
+static void
+on_masteruser(void *ctx, uint64_t hash, const struct redisReply *reply, svip_ms asked)
+{
+	struct roster_entry *e = ((struct probe *)ctx)->ctx;
+	char user[VALUE_MAX];
+	int length;
+
+	if (reply == NULL)
+		return;
+	length = config_reply_text(reply, user, sizeof(user));
+	if (length >= 0 && length < VALUE_MAX && may_read_passwords(e))
+		(void)rconn_ask(e->probe.conn,
+		    RCONN_WORDS("ACL", "GETUSER", length > 0 ? user : "default"), on_passwords,
+		    hash);
+	else
+		share_masterauth(e->of, MASTERAUTH_SET);
+}
+
+/* Looks masterauth up among the hashes of the local Redis' own passwords, which needs no login. */
+static void
+read_masterauth(struct roster_entry *e, const struct redisReply *reply)
+{
+	size_t length;
+	const char *password = config_reply_secret(reply, &length);
+
+	if (password == NULL || length == 0)
+		share_masterauth(e->of, password == NULL ? MASTERAUTH_UNKNOWN : MASTERAUTH_EMPTY);
+	else if (!may_read_passwords(e))
+		share_masterauth(e->of, MASTERAUTH_SET);
+	else
+		(void)rconn_ask(e->probe.conn, RCONN_WORDS("CONFIG", "GET", "masteruser"),
+		    on_masteruser, crypto_sha256_start(password, length));
+}
+
+static void
 on_setting(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms asked)
 {
 	struct roster_entry *e = ((struct probe *)ctx)->ctx;
@@ -192,14 +266,12 @@ on_setting(void *ctx, uint64_t tag, const struct redisReply *reply, svip_ms aske
 		e->profile.too_many_users = reply_is_too_large(reply);
 		return;
 	}
-	length = config_reply_text(reply, value, tag == TAG_MASTERAUTH ? 0 : sizeof(value));
 	if (tag == TAG_MASTERAUTH) {
-		e->of->masterauth = length < 0    ? MASTERAUTH_UNKNOWN
-		                    : length == 0 ? MASTERAUTH_EMPTY
-		                                  : MASTERAUTH_SET;
+		read_masterauth(e, reply);
 		rconn_wipe(e->probe.conn, reply);
 		return;
 	}
+	length = config_reply_text(reply, value, sizeof(value));
 	free(e->profile.setting[tag]);
 	e->profile.setting[tag] = length >= 0 && length < VALUE_MAX ? strdup(value) : NULL;
 	if (tag == PROFILE_SAVE && e->record != NULL &&

@@ -56,7 +56,6 @@ struct roster {
 	struct roster_entry master, *replicas;
 	svip_ms thorough; /* when survey_thoroughly() was called for the present survey, or 0 */
 	unsigned surveys; /* that have ended */
-	enum masterauth masterauth; /* of the local Redis */
 };
 
 /* Empties the master's entry if it is about another host. */

@@ -136,6 +136,15 @@ crypto_random(void *out, size_t len)
 	randombytes_buf(out, len);
 }
 
+uint64_t
+crypto_sha256_start(const void *secret, size_t len)
+{
+	uint64_t hash[crypto_hash_sha256_BYTES / sizeof(uint64_t)];
+
+	crypto_hash_sha256((uint8_t *)hash, secret, len);
+	return be64toh(hash[0]);
+}
+
 const char *
 crypto_fingerprint(int key, const void *secret, size_t len, char out[CRYPTO_FINGERPRINT_MAX])
 {

@@ -62,6 +62,9 @@ void crypto_encrypt(
 bool crypto_decrypt(
     const uint8_t key[CRYPTO_BOX_KEY_LEN], uint64_t count, uint8_t *bytes, size_t len);
 
+/* Returns the first 8 bytes of the hash by which Redis knows a password. Needs no crypto_init(). */
+uint64_t crypto_sha256_start(const void *secret, size_t len);
+
 /* Fills out with random bytes. Needs no crypto_init(). */
 void crypto_random(void *out, size_t len);
 

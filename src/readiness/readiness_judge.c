@@ -185,6 +185,26 @@ check_own(const struct survey *f, const struct survey_sentinel *s, struct readin
 	return true;
 }
 
+/* Checks that every running Redis could log in to the next master. */
+static bool
+check_masterauth(const struct survey *f, const struct survey_sentinel *s, struct readiness *v)
+{
+	static struct plan_facts facts;
+
+	facts_for_report(f, s, &facts);
+	for (const struct replica *r = facts.replica; r < facts.replica + facts.n; r++) {
+		struct difference_pair pair = facts_pair(f, r);
+		int row = difference_find_stale(&pair);
+
+		if (row != -1 && !readiness_is_silent(&r->listed)) {
+			struct difference d = difference_describe(&pair, row);
+
+			return readiness_refuse(v, d.code, d.text, d.next);
+		}
+	}
+	return true;
+}
+
 static bool
 check_replicas(const struct survey *f, struct readiness *v)
 {
@@ -213,7 +233,7 @@ check_replicas(const struct survey *f, struct readiness *v)
 		if (!(f->holds ? check_successors(f, s, v)
 		               : check_known(s, &own->host, v) && check_unblocked(f, s, v) &&
 		                     check_own(f, s, v)) ||
-		    !check_takeover(f, s, v))
+		    !check_takeover(f, s, v) || !check_masterauth(f, s, v))
 			return false;
 	}
 	return readiness_check_min_replicas(f, v);

@@ -17,6 +17,30 @@ config_reply_text(const struct redisReply *r, char *out, size_t size)
 	return (int)value.len;
 }
 
+const char *
+config_reply_secret(const struct redisReply *r, size_t *length)
+{
+	if (config_reply_text(r, NULL, 0) == SETTING_UNKNOWN)
+		return NULL;
+	*length = r->element[1]->len;
+	return r->element[1]->str;
+}
+
+bool
+config_reply_lacks_password(const struct redisReply *r, const char *digits)
+{
+	struct span hash;
+
+	if (!reply_is_array(r, 4) || !reply_says(r->element[2], "passwords") ||
+	    !reply_is_array(r->element[3], 1))
+		return false;
+	for (size_t i = 0; i < r->element[3]->elements; i++) {
+		if (!reply_span(r->element[3]->element[i], &hash) || reply_begins(hash, digits))
+			return false;
+	}
+	return true;
+}
+
 int
 config_value_number(const char *text)
 {

@@ -19,6 +19,15 @@ enum { SETTING_UNKNOWN = -1 };
  */
 int config_reply_text(const struct redisReply *, char *out, size_t size);
 
+/* Returns the value where it lies in the reply, without making a copy, or NULL if it is unknown. */
+const char *config_reply_secret(const struct redisReply *, size_t *length);
+
+/*
+ * Returns true if a reply to ACL GETUSER lists passwords, but none whose hash begins with these
+ * hexadecimal digits.
+ */
+bool config_reply_lacks_password(const struct redisReply *, const char *digits);
+
 /*
  * Returns a value as a number: 1 for "yes", and 0 for "no" or an empty value. Any other text, and
  * NULL, is SETTING_UNKNOWN.

@@ -28,10 +28,11 @@ enum target_flag {
 	TARGET_LOSS_DOUBT = 1 << 13,  /* a master may have gone on without it: priority/doubt.h */
 	TARGET_LOSS_SHARED = 1 << 15, /* that doubt comes from the stop of another node */
 
-	/* readiness/readiness_watch.c sets these. Neither masterauth flag: that is unknown. */
+	/* cluster/roster.c sets these. With neither, masterauth is unknown; with both, stale. */
 	TARGET_MASTERAUTH = 1 << 10,
 	TARGET_NO_MASTERAUTH = 1 << 11,
-	/* A command that Sentinel needs is disabled in its Redis. */
+
+	/* readiness/readiness_watch.c sets this: its Redis lacks a command that Sentinel needs. */
 	TARGET_COMMAND_DISABLED = 1 << 12,
 };
 

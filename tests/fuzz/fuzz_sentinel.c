@@ -85,6 +85,7 @@ check_setting(const struct redisReply *r)
 	     strlen(version) < sizeof(version));
 	MUST(config_reply_modules_at_start(config_reply_modules(r), r) >= 0);
 	MUST(config_reply_rewrites(r) >= -1);
+	MUST(!config_reply_lacks_password(r, ""));
 	if (length == SETTING_UNKNOWN) {
 		MUST(number == SETTING_UNKNOWN);
 		return;

@@ -525,6 +525,61 @@ SWEEP_BY(a_user_that_is_created_everywhere_within_seconds_raises_no_alarm, 0, 10
 	}
 }
 
+static void
+start_with_masterauth(void)
+{
+	start();
+	for (int h = A; h <= C; h++)
+		world->redis[h].masterauth = true;
+	run(2 * NOTICE_MS);
+	is_silent();
+}
+
+SWEEP_BY(a_stale_masterauth_warns_on_every_node_and_is_not_ready, A, B, 1)
+{
+	const char *words =
+	    at == A
+	        ? "the master 10.0.0.11:6379 has a masterauth that is not among its own passwords"
+	        : "the replica 10.0.0.12:6379 has a masterauth that is not among its own passwords";
+
+	start_with_masterauth();
+	world->redis[at].masterauth_is_stale = true;
+	SAYS(svipctl_wait_ready(at, 4000), words);
+	run(2 * NOTICE_MS);
+	for (int h = A; h <= C; h++) {
+		SAYS(svipctl_health(h), text("WARNING*%s", words));
+		SAYS(svipctl_health(h), "!also:");
+		SAYS(svipctl_wait_ready(h, 4000), words);
+	}
+	world->redis[at].masterauth_is_stale = false;
+	run(2 * NOTICE_MS);
+	is_silent();
+	SAYS(svipctl_wait_ready(C, 4000), READY);
+}
+
+STORY(a_stale_masterauth_delays_no_handover)
+{
+	start_with_masterauth();
+	for (int h = A; h <= C; h++)
+		world->redis[h].masterauth_is_stale = true;
+	run(2 * NOTICE_MS);
+	mark();
+	SAYS(svipctl_handover(A, "now"), SUCCESS "*warning: the master*masterauth");
+	BETWEEN(first(FAILOVER), 0, 200);
+}
+
+STORY(passwords_are_not_asked_for_where_acl_commands_are_denied)
+{
+	start();
+	refuse(B, REDIS_PORT, BY_SVIPD, "ACL", NOPERM);
+	world->redis[B].masterauth = world->redis[B].masterauth_is_stale = true;
+	world->redis[A].masterauth = true;
+	mark();
+	run(120000);
+	is_silent();
+	CHECK(count("svipd.B > redis.B: ACL GETUSER") == 0);
+}
+
 STORY(what_may_not_be_read_is_silent_and_rarely_tried)
 {
 	start();

@@ -93,7 +93,9 @@ says(const char *code, const char *text, const char *next)
 	struct difference d = difference_describe(&pair, difference_worst(&pair));
 
 	assert_string_equal(cause_code_word(d.code), code);
-	contains(d.text, "the replica 10.0.0.12:");
+	contains(d.text, difference_is_of_master(difference_worst(&pair))
+	                     ? "the master 10.0.0.11:"
+	                     : "the replica 10.0.0.12:");
 	contains(d.text, text);
 	contains(d.next, next);
 	fits_with_the_longest_words(difference_worst(&pair));
@@ -306,6 +308,12 @@ the_master_must_be_able_to_rejoin(void **state)
 	GRADE((PASSWORD, replica.linked = false), NONE);
 	GRADE((PASSWORD, pair.master.masterauth = MASTERAUTH_UNKNOWN), NONE);
 	GRADE((PASSWORD, pair.master.masterauth = MASTERAUTH_SET), NONE);
+	GRADE(pair.master.masterauth = MASTERAUTH_STALE, WARNING);
+	says("master-masterauth", "the master 10.0.0.11:6379 has a masterauth that is not among",
+	    "on 10.0.0.11:6379, run CONFIG SET masterauth");
+	GRADE((pair.replica.masterauth = MASTERAUTH_STALE, pair.promotable = false), WARNING);
+	says("replica-masterauth", "the replica 10.0.0.12:6379 has a masterauth that is not among",
+	    "on 10.0.0.12:6379, run CONFIG SET masterauth");
 	GRADE(SET(replica, TLS_REPLICATION, "yes"), WARNING);
 	says(
 	    "master-rejoin", "tls-replication", "10.0.0.11 -p 6379 CONFIG SET tls-replication yes");
