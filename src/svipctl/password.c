@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Reads a password from a file. Must not show it, or leave a copy in memory. */
+/* Reads a password from a file or a terminal. Must not show it, or leave a copy in memory. */
 #include "password.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <termios.h>
+#include <unistd.h>
 
 #include "util/charset.h"
 #include "util/text.h"
@@ -46,4 +50,69 @@ password_read_file(const char *file, char out[SET_SECRET_MAX])
 		return NULL;
 	explicit_bzero(out, SET_SECRET_MAX);
 	return "has an empty first line: the password must be on the first line";
+}
+
+/* ---- the prompt: getpass(3) would take Ctrl-C for a part of the password ---- */
+
+static const int interrupts[] = { SIGINT, SIGQUIT, SIGTERM, SIGHUP };
+
+enum { INTERRUPTS = sizeof(interrupts) / sizeof(interrupts[0]) };
+
+static struct termios usual_mode;
+
+/* Restores the terminal, and ends the program by the same signal, so that a script stops, too. */
+static void
+on_interrupt(int number)
+{
+	static const char message[] = "\nsvipctl: interrupted, and nothing was written\n";
+
+	tcsetattr(STDIN_FILENO, TCSAFLUSH, &usual_mode);
+	(void)!write(STDERR_FILENO, message, sizeof(message) - 1);
+	signal(number, SIG_DFL);
+	raise(number);
+}
+
+/* Shows the prompt on `screen`, and reads as much of a line as fits. Returns 0 or an errno. */
+static int
+read_without_echo(int screen, const char *prompt, char out[SET_SECRET_MAX])
+{
+	struct termios hidden = usual_mode;
+	size_t n = 0;
+
+	hidden.c_lflag &= ~(tcflag_t)(ECHO | ECHONL);
+	/* After Ctrl-Z, the shell would resume the program with the echo on. */
+	hidden.c_cc[VSUSP] = _POSIX_VDISABLE;
+	if (tcsetattr(STDIN_FILENO, TCSAFLUSH, &hidden) == -1)
+		return errno;
+	dprintf(screen, "%s", prompt);
+	while (n < SET_SECRET_MAX - 1 && read(STDIN_FILENO, &out[n], 1) == 1 && out[n] != '\n')
+		n++;
+	out[n] = '\0';
+	/* This discards the rest of a long line, which the shell would otherwise run. */
+	tcsetattr(STDIN_FILENO, TCSAFLUSH, &usual_mode);
+	dprintf(screen, "\n");
+	return 0;
+}
+
+const char *
+password_prompt(const char *prompt, char out[SET_SECRET_MAX])
+{
+	const struct sigaction action = { .sa_handler = on_interrupt };
+	struct sigaction before[INTERRUPTS];
+	int tty, error;
+
+	out[0] = '\0';
+	if (tcgetattr(STDIN_FILENO, &usual_mode) == -1)
+		return NULL;
+	tty = open("/dev/tty", O_WRONLY | O_CLOEXEC);
+	for (int i = 0; i < INTERRUPTS; i++)
+		sigaction(interrupts[i], &action, &before[i]);
+	error = read_without_echo(tty != -1 ? tty : STDERR_FILENO, prompt, out);
+	for (int i = 0; i < INTERRUPTS; i++)
+		sigaction(interrupts[i], &before[i], NULL);
+	if (tty != -1)
+		close(tty);
+	if (error != 0)
+		return text_of("cannot be read from the terminal: %s", strerror(error));
+	return strlen(out) + strlen("\n") >= SET_SECRET_MAX ? password_refuse_long(out) : NULL;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Passwords that the operator gives to svipctl. An error is a clause whose subject is the file. */
+/* Passwords that the operator gives to svipctl. An error is a clause that lacks its subject. */
 #ifndef SVIPCTL_PASSWORD_H
 #define SVIPCTL_PASSWORD_H
 
@@ -7,6 +7,12 @@
 
 /* Reads the first line of a file. Returns NULL, or the error. */
 const char *password_read_file(const char *file, char out[SET_SECRET_MAX]);
+
+/*
+ * Reads a line from the terminal without echo. Returns NULL, or the error. The password is empty if
+ * standard input is no terminal. Ctrl-C ends the program.
+ */
+const char *password_prompt(const char *prompt, char out[SET_SECRET_MAX]);
 
 /* Wipes a password that is too long, and returns the error for that. */
 const char *password_refuse_long(char password[SET_SECRET_MAX]);
