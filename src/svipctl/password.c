@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 #include <termios.h>
@@ -20,6 +21,15 @@ password_refuse_long(char password[SET_SECRET_MAX])
 	return text_of(
 	    "is too long: svipd reads a password file of at most %d bytes, including the line ending; give svipd an ACL user with a shorter password",
 	    SET_SECRET_MAX - 1);
+}
+
+void
+password_hash(const char *password, char out[PASSWORD_HASH_SIZE])
+{
+	unsigned char hash[crypto_hash_sha256_BYTES];
+
+	crypto_hash_sha256(hash, (const unsigned char *)password, strlen(password));
+	sodium_bin2hex(out, PASSWORD_HASH_SIZE, hash, sizeof(hash));
 }
 
 const char *

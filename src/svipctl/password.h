@@ -14,6 +14,11 @@ const char *password_read_file(const char *file, char out[SET_SECRET_MAX]);
  */
 const char *password_prompt(const char *prompt, char out[SET_SECRET_MAX]);
 
+enum { PASSWORD_HASH_SIZE = 65 };
+
+/* Computes the hash by which Redis' ACL rules name a password: SHA-256, in hexadecimal. */
+void password_hash(const char *password, char out[PASSWORD_HASH_SIZE]);
+
 /* Wipes a password that is too long, and returns the error for that. */
 const char *password_refuse_long(char password[SET_SECRET_MAX]);
 

@@ -230,6 +230,7 @@ surveyed(unsigned *blocks)
 static void
 a_remaining_sentinel_must_be_able_to_win_an_election(void **state)
 {
+	const struct svip_host peer = { "10.0.0.12", 26379 };
 	struct survey_sentinel *s = &f.sentinel[2];
 
 	SURVEY((void)0, "ready", 0);
@@ -239,6 +240,10 @@ a_remaining_sentinel_must_be_able_to_win_an_election(void **state)
 	SURVEY(ALL(monitor.quorum = 3), "sentinel-quorum", PREVENTS_TAKEOVER);
 	SURVEY(s->monitor.quorum = 3, "ready", 0);
 	SURVEY((ALL(voters = 4), ALL(unreached = &host[1])), "sentinel-votes", PREVENTS_TAKEOVER);
+	SURVEY((ALL(voters = 4), ALL(unreached = &peer)), "sentinel-votes", PREVENTS_TAKEOVER);
+	assert_non_null(strstr(survey.aspect[READINESS_SENTINELS].advice, "sentinel-pass"));
+	SURVEY(s->reached = 1, "sentinel-unready", PREVENTS_HANDOVER);
+	assert_non_null(strstr(survey.aspect[READINESS_SENTINELS].advice, "sentinel-pass"));
 	SURVEY((ALL(voters = 1), ALL(reached = 1), ALL(remaining = 1)), "sentinel-votes",
 	    PREVENTS_BOTH);
 	SURVEY(s->tilt = true, "sentinel-tilt", PREVENTS_TAKEOVER);
