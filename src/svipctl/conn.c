@@ -197,18 +197,36 @@ conn_command(struct conn *c, const char *format, ...)
 	return reply;
 }
 
+static void
+send_word(struct conn *c, const char *word)
+{
+	const char *head = text_of("$%zu\r\n", strlen(word));
+
+	conn_send(c, head, strlen(head));
+	conn_send(c, word, strlen(word));
+	conn_send(c, "\r\n", 2);
+}
+
+redisReply *
+conn_send_secret(struct conn *c, const char *const *words, const char *secret)
+{
+	const char *head;
+	int n = 0;
+
+	while (words[n] != NULL)
+		n++;
+	head = text_of("*%d\r\n", n + 1);
+	conn_send(c, head, strlen(head));
+	for (int i = 0; i < n; i++)
+		send_word(c, words[i]);
+	send_word(c, secret);
+	return read_reply(c);
+}
+
 redisReply *
 conn_auth(struct conn *c, const char *user, const char *password)
 {
-	size_t len = strlen(password);
-	const char *head = user == NULL ? text_of("*2\r\n$4\r\nAUTH\r\n$%zu\r\n", len)
-	                                : text_of("*3\r\n$4\r\nAUTH\r\n$%zu\r\n%s\r\n$%zu\r\n",
-	                                      strlen(user), user, len);
-
-	conn_send(c, head, strlen(head));
-	conn_send(c, password, len);
-	conn_send(c, "\r\n", 2);
-	return read_reply(c);
+	return conn_send_secret(c, (const char *const[]){ "AUTH", user, NULL }, password);
 }
 
 const char *

@@ -48,7 +48,9 @@ redisReply *conn_vcommand(struct conn *, const char *format, va_list);
 void conn_send(struct conn *, const char *bytes, size_t len);
 size_t conn_receive(struct conn *, char *bytes, size_t size, int wait_ms);
 
-/* Sends AUTH, and leaves no copy of the password in memory. `user` may be NULL. */
+/* Sends these words, which end with NULL, and then the secret. Leaves no copy of that in memory. */
+redisReply *conn_send_secret(struct conn *, const char *const *words, const char *secret);
+/* Sends AUTH in that way. `user` may be NULL. */
 redisReply *conn_auth(struct conn *, const char *user, const char *password);
 
 /* Returns a value from a reply that lists names and values, or "" if it lacks the name. */
