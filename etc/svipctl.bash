@@ -91,6 +91,8 @@ _svip()
 		case ${COMP_WORDS[i]} in
 		-*)
 			value=$(_svip_value "$help" "${COMP_WORDS[i]}")
+			# For this one command, --sentinel takes no value.
+			[[ ${words[0]-} != password || ${COMP_WORDS[i]} != --sentinel ]] || value=
 			[ -n "$value" ] || continue
 			if [ $((i + 1)) -eq "$COMP_CWORD" ]; then
 				mapfile -t COMPREPLY < <(_svip_offer "$value" "$cur" "$program" "${socket[@]}")

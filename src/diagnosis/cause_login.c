@@ -90,6 +90,16 @@ advise_own_password(struct cause *c)
 	    store_password(c, file), c->conf->name, file, text_shell(c->set->file));
 }
 
+/* Puts the repair of a host that was off before the advice in c->next. */
+static void
+advise_missed_change(struct cause *c)
+{
+	if (c->about == CAUSE_OF_SENTINEL)
+		cause_next(c,
+		    "if a host has missed a change of the password, follow \"Passwords\" in OPERATE.md there, with «svipctl password --sentinel»; otherwise %s",
+		    c->next);
+}
+
 static bool
 needless_password(struct cause *c, const struct server *s, const char *error)
 {
@@ -126,6 +136,7 @@ wrong_password(struct cause *c, const struct server *s, const char *error)
 		                                  : text_of("servers of %s", c->conf->name));
 		advise_other_nodes(c);
 	}
+	advise_missed_change(c);
 	return cause_say(
 	    c, "%s %s rejects the password in %s: %s", s->who, s->address, s->auth->file, error);
 }
@@ -153,6 +164,7 @@ cause_password(struct cause *c)
 		    store_password(c, text_of("/etc/svipd/%s.password", what)), what, what);
 		advise_other_nodes(c);
 	}
+	advise_missed_change(c);
 	return cause_say(c, "%s %s requires a password, but svipd.conf sets none for it: %s", s.who,
 	    s.address, error);
 }

@@ -72,7 +72,7 @@ note_exposed_redis(const struct report *r, recommended_note *note, void *ctx)
 		    text_of(
 		        "the local Redis at port %s listens at all addresses without a password: whoever reaches this host or the VIP can read and change the data",
 		        name_first(text_of("%d", port), n)),
-		    "set a password, or make sure that a firewall covers the VIP as well as the hosts' own addresses",
+		    "set a password with «svipctl password», or make sure that a firewall covers the VIP as well as the hosts' own addresses",
 		    NULL);
 }
 
@@ -86,7 +86,7 @@ note_exposed_sentinel(const struct report *r, recommended_note *note, void *ctx)
 		    text_of(
 		        "Sentinel %s listens at all addresses without a password: whoever reaches it controls the cluster",
 		        text_host(&r->set->sentinel[k])),
-		    "follow \"Sentinel's first password\" in OPERATE.md, or make sure that a firewall keeps strangers away from that port",
+		    "follow \"Passwords\" in OPERATE.md, with «svipctl password --sentinel», or make sure that a firewall keeps strangers away from that port",
 		    NULL);
 	}
 }

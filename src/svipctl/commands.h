@@ -31,11 +31,12 @@ struct given {
 	const char *dir;  /* for `setup`, `config export` and `config import`; NULL: not given */
 	const char *file; /* for `tune`, `backup` and `restore`; NULL: not given */
 	const char *unit; /* for `restore`; NULL: not given */
-	int dry_run, yes; /* for `tune` and `restore` */
-	int cache, append_only; /* for `tune` */
+	int dry_run, yes; /* for `tune`, `restore` and `password` */
+	int cache, append_only;  /* for `tune` */
+	int of_sentinel, finish; /* for `password` */
 	int n_vips;
 	const char **vip;
-	int n_absent; /* for `config apply`: nodes that may be missing */
+	int n_absent; /* for `config apply` and `password`: hosts that may be missing */
 	char *absent[ABSENT_MAX];
 	/* The number of the command's arguments, which are in `arg`. */
 	int n;
@@ -150,6 +151,12 @@ command setup_host;
 
 /* Applies the recommended settings on this host. Returns 3 if anything is left to do. */
 command tune_host;
+
+/*
+ * Takes one of the two steps that change a password of Redis or Sentinel. Returns 3 if that was
+ * only planned, or if clients are locked out.
+ */
+command password_change;
 
 /* Keeps the edits of a redis.conf through moves of the master, until a signal ends it. */
 command edits_keep;

@@ -46,8 +46,8 @@ def find_server_commands(text: str) -> list[str]:
 
 
 def password_steps(column: str, server: str, aclfile: bool = False) -> list[list[str]]:
-    """The commands of each step in a column of "Passwords", with those that save it on that kind of server."""
-    section = read_section("Passwords")
+    """The commands of each step in a column of "Change a password by hand", with those that save it on that kind of server."""
+    section = read_section("Change a password by hand")
     titles, *rows = (line.split(" | ") for line in section.splitlines() if line.startswith("| "))
     index, = (n for n, title in enumerate(titles) if column in title)
     on_redis, on_sentinel, in_aclfile = find_server_commands(re.search("Save each step.*", section)[0])
@@ -152,7 +152,7 @@ class Host(Server):
         print(eventually(lambda: re.search(pattern, status()), lambda: f"{pattern} on {self.name}: {status()}", patience=70, every=0.5).string)
 
     def enters(self, command, new, password, says="OK"):
-        """Types a command of "Passwords" into the client of Redis, with `new` in place of NEW."""
+        """Types a command of "Change a password by hand" into the client of Redis, with `new` in place of NEW."""
         self.type("$R-cli", f"^{says}", password=password,
                   own={"$R-cli": f"echo {shlex.quote(command.replace('NEW', new))} | $R-cli"})
 

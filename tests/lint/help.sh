@@ -97,6 +97,7 @@ if command -v bash >/dev/null; then
 	verdict "values are completed where they are known" "$(
 	    completed ./svipd -l n | grep -qx notice || echo "svipd -l"
 	    completed ./svipctl setup --fence n | grep -qx nftables || echo "--fence"
+	    completed ./svipctl password --sentinel --fin | grep -qxe --finish || echo "--sentinel without a value"
 	    completed ./svipctl check-vip l | grep -qx lo || echo "an interface"
 	    completed ./svipctl setup --dir /et | grep -qx /etc || echo "--dir"
 	    (cd "$top" && completed "$OLDPWD/svipctl" config apply READ) 2>/dev/null | grep -qx README.md || echo "a file"

@@ -39,7 +39,7 @@ OWN='[a-z_]+\.h'
 # The libraries, from the lowest layer up. The directories in `features` share two of them: rules has their pure files, and node the others.
 daemon='util wire core os net redis fence vip conf mover rules status ipc diagnosis control node reconfig svipd'
 # svipctl has directories of its own, below src/svipctl. Each of them is a layer, too.
-layers="$daemon probe svipctl shared edits setup tune backup"
+layers="$daemon probe svipctl shared edits setup password tune backup"
 # Those directories, from the lowest up. cluster/master.h and status/slot.h hold the state of every feature, so they must know every
 # feature's types. That is why this order is checked for calls, and not for includes.
 features='runtime cluster priority history failover protect readiness node'
@@ -131,6 +131,7 @@ verdict "conf does not use Redis connections, fencing or addresses" "$(includes 
 verdict "svipctl uses only util, wire, and what setup and tune need without a daemon" \
     "$(includes svipctl | grep -E ":(ev\.h|($(echo "${daemon#util wire } $features" | tr ' ' '|'))/)" |
     grep -vE ':(net/tls|net/listen_probe|os/same_file|os/clock|os/sdnotify|conf/conf|cluster/recommendation)\.h$')"
+verdict "password does not use setup" "$(includes svipctl/password | grep ':svipctl/setup/'; uses password | grep '^password setup ')"
 verdict "tune does not use setup" "$(includes svipctl/tune | grep ':svipctl/setup/'; uses tune | grep '^tune setup ')"
 verdict "backup does not use tune" "$(includes svipctl/backup | grep ':svipctl/tune/'; uses backup | grep '^backup tune ')"
 verdict "only core includes its own headers" "$(includes . | grep -E ':core/')"

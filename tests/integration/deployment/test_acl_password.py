@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Types the column for an ACL user in "Passwords" of doc/OPERATE.md, for svipd's user and for the servers'."""
+"""Types the table in "Change a password by hand" of doc/OPERATE.md, for svipd's user and for the servers'."""
 
 import re
 
@@ -45,7 +45,7 @@ def create_users(c, hosts, aclfile):
 @pytest.mark.parametrize("product, aclfile", [("redis", False), ("valkey", True)],
                          ids=["redis-inline", "valkey-aclfile"])
 def test_the_passwords_of_acl_users_are_changed(make_cluster, product, aclfile):
-    on_redis, on_sentinel = (password_steps("ACL user", server, aclfile) for server in ("Redis", "Sentinel"))
+    on_redis, on_sentinel = (password_steps(f"{server}'", server, aclfile) for server in ("Redis", "Sentinel"))
     masterauth, for_sentinel, save = password_steps("Redis' password", "Redis")[1]
     for_replica = masterauth, save
     for_other_sentinels, _ = password_steps("Sentinel's password", "Sentinel")[1]
@@ -55,8 +55,8 @@ def test_the_passwords_of_acl_users_are_changed(make_cluster, product, aclfile):
     writer = c.writer(rate=20)
 
     def for_both_users(commands):
-        change, *save = (command.replace("OLD", OLD) for command in commands)
-        return change, change.replace("svipd", "servers"), *save
+        change, *save = (command for command in commands if "requirepass" not in command)
+        return change.replace("default", "svipd"), change.replace("default", "servers"), *save
 
     def change_users(step):
         for host in hosts:
@@ -74,7 +74,7 @@ def test_the_passwords_of_acl_users_are_changed(make_cluster, product, aclfile):
             host.enters_at_sentinel(command, NEW, SENTINEL_PASSWORD)
     change_users(2)
     for host in hosts:  # These Sentinels have a timeout of 10 s.
-        host.follows("Passwords", 1, says="OK 3 usable", own={"sleep 35": "sleep 15"})
+        host.follows("Change a password by hand", says="OK 3 usable", own={"sleep 35": "sleep 15"})
         host.type("$R-cli CONFIG GET masterauth", f"^masterauth {NEW} ")
     assert c.epoch() == 0
 

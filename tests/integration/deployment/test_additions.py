@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Types "Add a master" and "Sentinel's first password" of doc/OPERATE.md, while a client of the first master loses no request."""
+"""Types "Add a master" of doc/OPERATE.md, and gives Sentinel a first password by hand, while a client of the first master loses no request."""
 
 import re
 import shlex
@@ -8,7 +8,7 @@ import textwrap
 import pytest
 from cluster import SENTINEL_PORT, Cluster
 from netns import eventually
-from procedures import CONF, DefaultUserHost, begin, find_server_commands, on_hosts, read_section
+from procedures import CONF, DefaultUserHost, begin, on_hosts, password_steps, read_section
 from readme_steps import Application
 from resp import Resp, RespError
 from servers import REDIS_PASSWORD, SENTINEL_PASSWORD, Server
@@ -93,13 +93,13 @@ class OpenHost(DefaultUserHost):
 
 
 @on_hosts
-def test_sentinel_gets_its_first_password(make_cluster, product):
+def test_sentinel_gets_its_first_password_by_hand(make_cluster, product):
     c, *hosts = begin(make_cluster, product, GUIDE, kind=OpenHost)
-    h1, heading = hosts[0], "Sentinel's first password"
-    use, demand, save, _ = find_server_commands(read_section(heading))
+    h1, advice = hosts[0], "svipctl password --sentinel"
+    _, use, demand = password_steps("Sentinel's password", "Sentinel")
     for name in c.nodes:  # svipd may have looked before the Sentinels had found each other.
         eventually(lambda: c.svipctl(name, "health").returncode == 0, c.describe, patience=120, every=1)
-    assert heading in " ".join(h1.sh("svipctl check || :").split())
+    assert advice in " ".join(h1.sh("svipctl check || :").split())
 
     def enter(*commands):
         """Types the commands into one session on each host."""
@@ -115,17 +115,17 @@ def test_sentinel_gets_its_first_password(make_cluster, product):
 
     def set_password():
         ask_as_client()
-        enter(use)
-        h1.follows("Sentinel's first password", sentinel_password="")
-        h1.path("/etc/svipd/sentinel.password").write_text(SENTINEL_PASSWORD + "\n")
-        h1.path(CONF).write_text(read_settings(heading) + h1.path(CONF).read_text())
+        enter("SENTINEL CONFIG SET sentinel-user default", *use)
+        file = "/etc/svipd/sentinel.password"
+        h1.sh(f"echo {SENTINEL_PASSWORD} | install -o svipd -m 600 /dev/stdin {file}")
+        h1.path(CONF).write_text(f'{h1.path(CONF).read_text()}sentinel-user = "default"\nsentinel-password-file = "{file}"\n')
         copy_and_reload(hosts)
-        enter(demand, save)
+        enter(*demand)
         ask_as_client()
         for host in hosts:  # These Sentinels have a timeout of 10 s.
-            host.follows("Passwords", 1, says="OK 3 usable", own={"sleep 35": "sleep 15"})
+            host.follows("Change a password by hand", says="OK 3 usable", own={"sleep 35": "sleep 15"})
     Application(c, "h1", VIP).write_while(set_password)
-    assert c.epoch() == 0 and heading not in " ".join(h1.sh("svipctl check || :").split())
+    assert c.epoch() == 0 and advice not in " ".join(h1.sh("svipctl check || :").split())
     for name in c.sentinels:
         with Cluster.redis(c, name, SENTINEL_PORT) as link, pytest.raises(RespError, match="NOAUTH"):
             link.call("SENTINEL", "MASTERS")

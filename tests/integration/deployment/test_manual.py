@@ -73,10 +73,9 @@ def run_in_bash(block, typed=""):
 @pytest.mark.ci
 def test_passwords_that_sentinel_cannot_read_back_are_refused():
     guide = recipes("DEPLOY.md", "Redis and Sentinel on bare hosts")[0].partition("apt-get")[0] + ")"
-    change = recipes("OPERATE.md", "Passwords")[0]
     unusable = "", "a b", " a", "a ", "a\tb", "a\r", "it's", "'a'", 'a"b', "a\\b"
     for password in *unusable, "#k7$Qx&/w`9`z!p%s*\u00e4":
-        for block, typed in (guide, f"{password}\nplain\n"), (guide, f"plain\n{password}\n"), (change, f"{password}\n"):
+        for block, typed in (guide, f"{password}\nplain\n"), (guide, f"plain\n{password}\n"):
             assert run_in_bash(block, typed).returncode == (password in unusable), (block, typed)
 
 

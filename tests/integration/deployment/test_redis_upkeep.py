@@ -2,7 +2,6 @@
 """The procedures of doc/OPERATE.md as printed, with auto-failover on. Each is typed twice, on Redis and on Valkey."""
 
 import re
-import shlex
 import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -430,9 +429,6 @@ def test_the_password_of_redis_is_changed_and_each_step_survives_a_restart(make_
     c, *hosts = begin(make_cluster, product, kind=kind)
     add, use, remove = password_steps("Redis' password", "Redis", aclfile=kind is AclFileHost)
     old, new = REDIS_PASSWORD, "k7$Qx&/w#9z!p"
-    for password, says, status in ("it's", "^exit", 1), (new, "^usable", 0):
-        typed = {"read -rsp": f"read <<<{shlex.quote(password)} -rsp"}
-        hosts[0].follows("Passwords", own=typed, says=says, status=status)
     for commands in add, use, remove:
         for host in hosts:
             for command in commands:
@@ -465,12 +461,12 @@ def test_the_last_step_finds_sentinels_that_have_missed_the_new_password_of_redi
             if commands is not add:
                 host.sh(f"echo {new} >/etc/svipd/redis.password; svipctl reload")
         c.redis_password = new
-    hosts[1].follows("Passwords", 1, password=new, says="WARNING|CRITICAL", status="[12]")
+    hosts[1].follows("Change a password by hand", password=new, says="WARNING|CRITICAL", status="[12]")
 
     for host in hosts:
         host.enters_at_sentinel(for_sentinel, new, SENTINEL_PASSWORD)
     for host in hosts[1], hosts[2], hosts[0]:
-        host.follows("Passwords", 1, password=new, says="OK")
+        host.follows("Change a password by hand", password=new, says="OK")
         host.type("$R-cli CONFIG GET masterauth", f"^masterauth {new} ", password=new)
     assert (served(c), c.epoch()) == ("h1", 0)
     hosts[0].switch_off()
@@ -497,10 +493,10 @@ def test_sentinels_password_is_changed_and_the_last_step_finds_a_host_that_was_m
         enter(hosts, new, remove)
         c.sentinel_password = new
         if missed:
-            missed.follows("Passwords", 1, sentinel_password=new, status="[12]")
+            missed.follows("Change a password by hand", sentinel_password=new, status="[12]")
             enter(hosts, new, add + use + remove)
         for host in reversed(hosts):
-            host.follows("Passwords", 1, sentinel_password=new, says="OK 3 usable Sentinels")
+            host.follows("Change a password by hand", sentinel_password=new, says="OK 3 usable Sentinels")
         enter(hosts, old, ["PING"], says="WRONGPASS")
     assert (served(c), c.epoch()) == ("h1", 0)
     whole_again(c, hosts, ["old"])
