@@ -8,7 +8,7 @@ import time
 import netns
 import pytest
 from certificates import SERVER, Authority, block, openssl, secure
-from cluster import SENTINEL_PORT, program
+from cluster import SENTINEL_PORT, program, server_version
 from netns import eventually
 
 
@@ -222,3 +222,18 @@ def test_a_configuration_is_generated_by_tls(secured):
     other = Authority(c.dir, "other")
     text = generate(f"--cacert={other.crt}", *files[1:])
     assert 'vip "mymaster"' not in text and "its certificate was not issued by the CA in --cacert" in text, text
+
+
+def test_steering_works_if_the_certificate_names_the_user(make_cluster):
+    """`default` is off, so a question about its permissions would deny everything."""
+    if server_version() < (8, 6):
+        pytest.skip("needs tls-auth-clients-user: Redis 8.6 or Valkey 9")
+    users = "tls-auth-clients-user CN\nuser default off\n" + "".join(f"user {name} on ~* &* +@all\n" for name in ("svipd", "host"))
+    c = make_cluster(start=False, redis=SERVER.format(port=6379) + users, sentinel=SERVER.format(port=SENTINEL_PORT), lease=4.0)
+    secure(c)
+    with c.redis("h2") as r:
+        r.call("CONFIG", "SET", "replica-priority", "50")
+    start(c)
+    done = c.svipctl("h1", "handover", "mymaster", "--to", c.address("h3"), timeout=60)
+    assert done.returncode == 0, done
+    c.wait_holder("h3")
