@@ -245,6 +245,14 @@ pause_for_lost_peers(void)
 	run(2000);
 }
 
+/* One paused client has sent so much. */
+static void
+let_commands_wait(int bytes)
+{
+	world->redis[A].blocked_clients = 1;
+	world->redis[A].client_buffers = world->redis[A].largest_input = bytes;
+}
+
 /* at 0: Redis would evict keys; 1: it has no limit that svipd could know. */
 SWEEP_BY(a_long_pause_ends_when_the_waiting_commands_take_too_much, 0, 1, 1)
 {
@@ -252,10 +260,10 @@ SWEEP_BY(a_long_pause_ends_when_the_waiting_commands_take_too_much, 0, 1, 1)
 	world->redis[A].evicts = at == 0;
 	world->redis[A].maxmemory = at == 0 ? 14 * MB : 0;
 	pause_for_lost_peers();
-	world->redis[A].client_buffers = (at == 0 ? 5 : 15) * MB;
+	let_commands_wait((at == 0 ? 5 : 15) * MB);
 	run(at * 30000 + 2000);
 	never(RESUMED);
-	world->redis[A].client_buffers = (at == 0 ? 9 : 18) * MB;
+	let_commands_wait((at == 0 ? 9 : 18) * MB);
 	expect(1500, RESUMED);
 	CHECK(count("take too much") == 1 && world->redis[A].evicted == 0);
 }
@@ -272,6 +280,19 @@ SWEEP_BY(a_long_pause_goes_on_beside_a_pool, 0, 1, 1)
 	world->redis[A].client_buffers += 1000 * 42000;
 	world->redis[A].clients += (1 - at) * 1000;
 	world->redis[A].blocked_clients = 1000;
+	world->redis[A].largest_input = 20000;
+	run(30000);
+	never(RESUMED);
+}
+
+/* A small write waits. at 0: beside a large reply; 1: beside a pool that begins to read. */
+SWEEP_BY(a_long_pause_goes_on_beside_readers, 0, 1, 1)
+{
+	start();
+	world->redis[A].clients += at * 1000;
+	pause_for_lost_peers();
+	let_commands_wait(20000);
+	world->redis[A].client_buffers += at == 0 ? 20 * MB : 1000 * 42000;
 	run(30000);
 	never(RESUMED);
 }
