@@ -98,6 +98,7 @@ struct priority_facts {
 	bool requested;
 	uint64_t request_epoch; /* the request's epoch; the greatest if there are several */
 	uint64_t epoch;         /* as the Sentinels report it; 0 if they do not */
+	bool other_requested;   /* a node requests priority 1 for another Redis */
 	bool failing;           /* a Sentinel is failing over */
 	bool stopping;          /* svipd is stopping */
 	/* max-data-loss calls for priority 0. That priority stays when svipd stops. */

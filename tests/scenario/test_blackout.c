@@ -72,6 +72,31 @@ SWEEP_BY(blocked_replicas_do_not_copy_a_master_that_returns_empty, 0, 4000, 500)
 	BETWEEN(lost_writes(), 0, 5);
 }
 
+/*
+ * Sentinel waits in vain for the promotion of B, which was loading. svipd steers to C, until B's
+ * svipd starts and shows that B has more.
+ */
+SWEEP_BY(a_former_target_gives_up_priority_1_while_a_promotion_hangs, 0, 900, 100)
+{
+	start(.before = aof_everywhere, .down_after_ms = 5000);
+	go_down_in_turn(shut_down, shut_down, power_off);
+	for (int h = B; h <= C; h++) {
+		world->host[h].on = true;
+		start_sentinel(h);
+		start_redis(h, AOF, h == B ? 30300 + at : 27200);
+	}
+	start_svipd(C);
+	expect(15000, "+failover-state-wait-promotion");
+	run(27000 - elapsed());
+	boot_a_without_files_or_svipd();
+	write_directly(A);
+	expect(8000, "svipd.C notice: *replica-priority 100 -> 1,");
+	start_svipd(B);
+	run(200000);
+	CHECK(healthy() && master() == B);
+	CHECK(fake_redis_last(&world->redis[B])->keys > TURN_WRITES + 1000);
+}
+
 STORY(replicas_that_a_lag_has_blocked_do_not_copy_a_master_that_returns_empty)
 {
 	start(.before = aof_everywhere);

@@ -127,6 +127,16 @@ the_priority_is_not_restored_during_a_failover(void **state)
 }
 
 static void
+the_priority_is_restored_during_a_failover_if_another_redis_is_wanted(void **state)
+{
+	steer();
+	facts.requested = false;
+	facts.failing = facts.other_requested = true;
+	run(PRIORITY_LINGER_MS + 500);
+	assert_settled(OLD);
+}
+
+static void
 a_request_that_has_timed_out_does_not_steer_again(void **state)
 {
 	steer();
@@ -486,6 +496,8 @@ main(void)
 		cmocka_unit_test_setup(
 		    a_new_epoch_restores_the_priority_although_steering_is_requested, setup),
 		cmocka_unit_test_setup(the_priority_is_not_restored_during_a_failover, setup),
+		cmocka_unit_test_setup(
+		    the_priority_is_restored_during_a_failover_if_another_redis_is_wanted, setup),
 		cmocka_unit_test_setup(a_request_that_has_timed_out_does_not_steer_again, setup),
 		cmocka_unit_test_setup(a_stop_restores_the_priority_at_once, setup),
 		cmocka_unit_test_setup(masters_and_priorities_0_and_1_are_left_alone, setup),
