@@ -516,6 +516,10 @@ review(struct move_list *l, int at, svip_ms now)
 		loss = (struct loss){ .verdict = LOSS_RESTART, .ms = -1, .restart = m->restart };
 	else if (e->replaces)
 		loss = judge(l, old, m);
+	/* A handover shows the old master's last write, unless the pause may have expired. */
+	if (loss.verdict == LOSS_NONE_KNOWN && m->why == MOVE_SWITCHOVER &&
+	    m->handover != MOVE_NO_HANDOVER)
+		loss = (struct loss){ .verdict = LOSS_UNKNOWN, .ms = -1, .unpaused = true };
 	/* The new master may have lost in a restart what the failover had kept. */
 	if (m->restarted && !loss_alarming(&loss))
 		loss = (struct loss){ .verdict = LOSS_UNKNOWN, .ms = -1 };

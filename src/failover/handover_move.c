@@ -50,6 +50,20 @@ resume(struct handover *h)
 	return HANDOVER_RESUME;
 }
 
+/* Returns true if the old master would accept writes without a pause, as far as is known. */
+static bool
+may_be_master(const struct handover_facts *f)
+{
+	return !f->master.gone && (f->master.is_master || f->master.error != NULL);
+}
+
+/* After the move: returns true if only the pause shows where the old master's writes end. */
+static bool
+relies_on_pause(const struct handover *h, const struct handover_facts *f)
+{
+	return may_be_master(f) && !handover_answered(h, HANDOVER_ASK_INFO);
+}
+
 /*
  * After the master has moved: reads the old master's last offset, demotes it, and ends the pause of
  * writes. Returns actions. If the demotion were left to Sentinel, 10 s later, hello messages would
@@ -84,12 +98,15 @@ handover_maintain_pause(struct handover *h, const struct handover_facts *f)
 
 	if (!h->pause.on)
 		return 0;
-	if (h->moved != 0)
-		return maintain_pause_after_move(h, f);
+	if (h->moved != 0) {
+		unsigned actions = maintain_pause_after_move(h, f);
+
+		h->pause.lapsed |= !h->pause.on && relies_on_pause(h, f);
+		return actions;
+	}
 	if (!needed)
 		return resume(h);
-	h->pause.lapsed |= h->now >= h->pause.at + h->pause.ms && !f->master.gone &&
-	                   (f->master.is_master || f->master.error != NULL);
+	h->pause.lapsed |= h->now >= h->pause.at + h->pause.ms && may_be_master(f);
 	if (h->now - h->pause.since >= HANDOVER_PAUSE_MAX_MS && handover_ended(h) && !f->pending) {
 		h->pause.on = false;
 		/*
@@ -144,7 +161,7 @@ loss(const struct handover *h, const struct handover_facts *f)
 
 	if (h->target == UINT64_MAX)
 		return "the old master's offset is unknown";
-	if (h->pause.lapsed)
+	if (h->pause.lapsed || relies_on_pause(h, f))
 		return "the pause could not be renewed, and the old master's final offset is unknown";
 	if (last < h->target)
 		return "the old master has been restarted";

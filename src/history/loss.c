@@ -320,6 +320,8 @@ loss_text(const struct loss *l)
 {
 	switch (l->verdict) {
 	case LOSS_UNKNOWN:
+		if (l->unpaused)
+			return "writes may be lost: the handover's pause may have expired before the old master was demoted";
 		return l->rejected
 		           ? "writes may be lost: the new master had rejected replicated commands"
 		           : "whether writes were lost is unknown";

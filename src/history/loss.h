@@ -101,6 +101,7 @@ struct loss {
 	struct loss_restart restart; /* with LOSS_RESTART */
 	bool copied;   /* with LOSS_UNRELATED: the new master had copied the restarted old one */
 	bool rejected; /* with LOSS_UNKNOWN: the new master had rejected replicated commands */
+	bool unpaused; /* with LOSS_UNKNOWN: the pause of a handover may have expired */
 };
 
 /*

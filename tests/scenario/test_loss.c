@@ -397,3 +397,53 @@ SWEEP_BY(a_replica_that_was_in_sync_is_recognised_by_its_name_too, 0, 1, 1)
 	CHECK(master() == B && lost_writes() == 0);
 	SAYS(svipctl(B, "history"), "\"loss\":\"unknown");
 }
+
+/* ---- a handover whose pause expires ---- */
+
+#define MAY_BE_LOST FAILURE "*acknowledged writes may be lost"
+
+/* Runs until Sentinel is asked. A client writes at the master's own address. */
+static void
+begin_handover(void)
+{
+	start();
+	write_directly(A);
+	run(1000);
+	svipctl(A, "handover mymaster now");
+	expect(3000, FAILOVER);
+}
+
+/* Redis serves its clients again before it reads svipd's commands. */
+STORY(a_handover_reports_that_its_pause_has_expired)
+{
+	begin_handover();
+	refuse(A, REDIS_PORT, BY_SVIPD, "", "");
+	run(6000);
+	permit(A);
+	run(30000);
+	CHECK(master() != A && lost_writes() > 0);
+	SAYS(svipctl(A, "handover mymaster progress"), MAY_BE_LOST);
+	all_say("!\"loss\":\"none");
+}
+
+STORY(writes_may_be_lost_until_a_hung_master_shows_its_final_offset)
+{
+	begin_handover();
+	busy_redis(A, 12000);
+	run(11000);
+	SAYS(svipctl(A, "handover mymaster progress"), MAY_BE_LOST);
+	all_say("\"loss\":\"unknown\"*writes may be lost");
+	run(30000);
+	CHECK(lost_writes() == 0);
+	all_say("\"loss\":\"none\"");
+}
+
+SWEEP_BY(a_handover_succeeds_although_the_master_is_busy_for_a_moment, 300, 1900, 400)
+{
+	begin_handover();
+	busy_redis(A, at);
+	run(30000);
+	CHECK(master() != A && lost_writes() == 0);
+	SAYS(svipctl(A, "handover mymaster progress"), SUCCESS);
+	all_say("\"loss\":\"none\"");
+}
