@@ -28,6 +28,7 @@ const char *change_differs(const struct settings *, const struct settings *);
 
 /* Returns the instance with that id, or NULL. */
 const struct set_instance *change_find(const struct settings *, uint64_t id);
+const struct set_instance *change_find_name(const struct settings *, const char *name);
 
 bool change_same_addresses(const struct set_instance *, const struct set_instance *);
 

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "conf/change.h"
 #include "config_check.h"
 #include "diagnosis/causes.h"
 #include "diagnosis/check.h"
@@ -130,16 +131,6 @@ change_level(const struct ctl_request *r)
 	    text_of("log level is \"%s\" until the next reload", r->name));
 }
 
-static bool
-is_here(const struct settings *set, const char *name)
-{
-	for (int i = 0; i < set->n_instances; i++) {
-		if (strcmp(set->instance[i].name, name) == 0)
-			return true;
-	}
-	return false;
-}
-
 static struct ipc_request
 about(enum ipc_request_kind kind, const char *name)
 {
@@ -214,7 +205,7 @@ handover(const struct ctl_request *r)
 	o.now = r->now;
 	o.force = r->force;
 	o.to = r->to;
-	if (!is_here(ipc_client_settings(), r->name))
+	if (change_find_name(ipc_client_settings(), r->name) == NULL)
 		return report_error("unknown-name", "no such instance here");
 	if (!r->progress)
 		v = ipc_client_try(&o, NULL, &why);
@@ -366,7 +357,7 @@ ready(const struct ctl_request *r)
 	char *reply;
 
 	o.afresh = !r->progress;
-	if (!is_here(ipc_client_settings(), r->name))
+	if (change_find_name(ipc_client_settings(), r->name) == NULL)
 		return report_error("unknown-name", "no such instance here");
 	if (!ipc_client_try(&o, NULL, NULL).ok)
 		return no_main_process();
@@ -513,7 +504,7 @@ answer_report(const struct ctl_request *r, const struct report *report)
 {
 	const struct command *c = command_of(r);
 
-	if (report->name == NULL || is_here(report->set, report->name) ||
+	if (report->name == NULL || change_find_name(report->set, report->name) != NULL ||
 	    (c->tell == report_history && was_here(report->history, report->name)))
 		return report_text(c->key == NULL ? c->tell(report)
 		                                  : report_with(report, c->key, c->tell(report)));

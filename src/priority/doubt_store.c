@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "conf/change.h"
 #include "conf/conf.h"
 #include "doubt_file.h"
 
@@ -57,21 +58,11 @@ doubt_store_set(const char *name, const struct doubt_note *note)
 	file.dirty = true;
 }
 
-static bool
-is_configured(const struct settings *set, const char *name)
-{
-	for (int i = 0; i < set->n_instances; i++) {
-		if (strcmp(set->instance[i].name, name) == 0)
-			return true;
-	}
-	return false;
-}
-
 void
 doubt_store_prune(const struct settings *set)
 {
 	for (int i = n_entries - 1; i >= 0; i--) {
-		if (!is_configured(set, entry[i].name)) {
+		if (change_find_name(set, entry[i].name) == NULL) {
 			entry[i] = entry[--n_entries];
 			file.dirty = true;
 		}
