@@ -95,7 +95,7 @@ note_master(struct surveyor *v, const struct redisReply *reply, svip_ms now)
 		    host_names_resolve(&host) ? roster_note(roster_of(v), &host, now) : NULL;
 
 		if (e != NULL)
-			e->acknowledges = v->info.replica[i].acknowledges;
+			e->acknowledges = replication_acknowledges(&v->info.replica[i]);
 	}
 	roster_prune(roster_of(v), now);
 }

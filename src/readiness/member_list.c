@@ -166,7 +166,8 @@ member_list_update(const struct member_list *previous, const struct survey *f,
 			r->obstacle = OBSTACLE_UNKNOWN;
 		if (r->down && facts_cannot_save(f, p))
 			r->obstacle = OBSTACLE_DISK;
-		r->unreached = r->down && seen != NULL && seen->acknowledges && !p->disk_error;
+		r->unreached =
+		    r->down && seen != NULL && replication_acknowledges(seen) && !p->disk_error;
 		r->node_decides = depends_only_on_node(f, &facts, *p);
 	}
 }

@@ -60,7 +60,7 @@ healthy(int self)
 	}
 	for (int i = 0; i < 2; i++)
 		f.replica[i] = (struct replication_replica){
-			.host = host[i + 1], .online = true, .offset = 100
+			.lag_s = 2, .host = host[i + 1], .online = true, .offset = 100
 		};
 	f.own = host[self];
 }
@@ -90,7 +90,7 @@ add_tool(void)
 {
 	struct replication_replica *tool = &f.replica[f.n_replicas++];
 
-	*tool = (struct replication_replica){ .online = true, .acknowledges = true, .offset = 110 };
+	*tool = (struct replication_replica){ .online = true, .offset = 110 };
 	assert_true(svip_host_parse("10.0.0.99", 10007, &tool->host));
 }
 
@@ -274,8 +274,8 @@ the_survey_tells_a_lost_reserve_from_a_lost_failover(void **state)
 {
 	SURVEY(f.replica[1].offset = 99, "replica-behind", PREVENTS_HANDOVER);
 	SURVEY(f.n_replicas = 0, "replica-behind", PREVENTS_BOTH);
-	SURVEY((f.replica[1].offset = f.stalled = 99, f.replica[1].acknowledges = true),
-	    "replica-stalled", PREVENTS_HANDOVER);
+	SURVEY((f.replica[1].offset = f.stalled = 99, f.replica[1].lag_s = 0), "replica-stalled",
+	    PREVENTS_HANDOVER);
 	assert_non_null(strstr(survey.aspect[READINESS_REPLICAS].advice, "«ping -M do -s 1472 "));
 	assert_non_null(strstr(survey.aspect[READINESS_REPLICAS].advice, "MTU"));
 	SURVEY(f.replica[1].offset = f.stalled = 99, "replica-behind", PREVENTS_HANDOVER);
@@ -343,7 +343,7 @@ static void
 a_stalled_replica_that_sentinel_prefers_blocks_a_takeover(void **state)
 {
 #define STALLED                                                                                    \
-	(f.replica[1].offset = f.stalled = 99, f.replica[1].acknowledges = true,                   \
+	(f.replica[1].offset = f.stalled = 99, f.replica[1].lag_s = 0,                             \
 	    ALL(replica[1].priority = 50), ALL(replica[0].run_id = 1), f.automatic = true)
 	SURVEY(STALLED, "replica-stalled", 0);
 	SURVEY((STALLED, f.node[1].unsteerable = "CONFIG is renamed"), "replica-stalled",
