@@ -292,12 +292,26 @@ start_query(struct roster_entry *e, const struct svip_host *host, svip_ms now)
 		send_query(e);
 }
 
+/* The local Redis is reached at its address in svipd.conf. */
+static const struct svip_host *
+choose_master_address(const struct master_view *named)
+{
+	return named->me ? &slot_of(named->instance)->conf->redis : named->master;
+}
+
+bool
+survey_has_asked(const struct master_view *named)
+{
+	const struct roster_entry *asked = &master_of(named->instance)->roster.master;
+
+	return svip_host_same(&asked->answer.listed.host, choose_master_address(named));
+}
+
 void
 survey_ask_master(struct surveyor *v, const struct master_view *named, svip_ms now)
 {
 	struct roster *all = roster_of(v);
-	struct svip_host host =
-	    named->me ? context_get()->slot[v->instance].conf->redis : *named->master;
+	struct svip_host host = *choose_master_address(named);
 
 	if (!svip_host_same(&host, &all->master.answer.listed.host)) {
 		v->error[0] = '\0';

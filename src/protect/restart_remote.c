@@ -73,18 +73,6 @@ renew_pause(struct restart_check *c, struct redis_server *redis, const struct ma
 	pause_remote(redis, c->instance, PROTECT_SHORT_MS);
 }
 
-/* Returns true if the survey has asked the Redis that has replaced the checked master. */
-static bool
-has_surveyed_successor(const struct restart_check *c, const struct master_view *m)
-{
-	const struct svip_host *asked = survey_master_host(c->instance);
-
-	if (!m->majority || m->id != c->master)
-		return false;
-	/* The survey reaches the local Redis at its address in svipd.conf. */
-	return svip_host_same(asked, m->me ? &slot_of(c->instance)->conf->redis : m->master);
-}
-
 /* The attempt ends with this INFO, because Sentinel demotes the former master in any case. */
 static void
 on_former_master(int instance, svip_ms asked, const struct replication_info *info,
@@ -92,7 +80,8 @@ on_former_master(int instance, svip_ms asked, const struct replication_info *inf
 {
 	const struct master_view m = context_master(instance, clock_ms());
 	struct restart_check *c = restart_remote_of(instance);
-	bool is_safe = fault == REPLY_FINE && has_surveyed_successor(c, &m) &&
+	bool is_safe = fault == REPLY_FINE && m.majority && m.id == c->master &&
+	               survey_has_asked(&m) &&
 	               repoint_may_demote(info, survey_master(instance, SURVEY_DEMOTE));
 
 	survey_end(instance, SURVEY_DEMOTE);
