@@ -12,7 +12,6 @@
 #include "failover/failover_pace.h"
 #include "failover/remote_master.h"
 #include "failover/request.h"
-#include "guard.h"
 #include "history/loss_watch.h"
 #include "history/move_log.h"
 #include "history/outage_log.h"
@@ -27,6 +26,7 @@
 #include "protect/restart_check.h"
 #include "readiness/readiness_watch.h"
 #include "readiness/replica_lag.h"
+#include "remote_check.h"
 #include "roster.h"
 #include "sample.h"
 #include "target_share.h"
@@ -43,7 +43,7 @@ struct master {
 	struct timeline observed;
 	struct surveyor *survey; /* NULL while there is none */
 	struct roster roster;
-	struct guard_settings guard;
+	struct remote_check_settings remote_check;
 	svip_ms run_id_due; /* the earliest time for the next attempt to read the run id */
 	svip_ms login_due;  /* the next test login at the local Redis */
 	struct shown_certificates certificates;

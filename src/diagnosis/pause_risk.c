@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * Finds a blocked replica that depends on the guard. Must not object on the master's own host,
- * where a restore needs the pause.
+ * Finds a blocked replica that depends on the remote check. Must not object on the master's own
+ * host, where a restore needs the pause.
  */
 #include "pause_risk.h"
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* What a pause of auto-failover could cost, because it turns the guard off (cluster/guard.h). */
+/*
+ * What a pause of auto-failover could cost, because it turns the remote check off
+ * (cluster/remote_check.h).
+ */
 #ifndef DIAGNOSIS_PAUSE_RISK_H
 #define DIAGNOSIS_PAUSE_RISK_H
 

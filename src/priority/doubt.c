@@ -93,8 +93,8 @@ doubt_judge(struct doubt *doubt, const struct doubt_facts *f)
 	if (has_ended(f))
 		doubt->note.kind = DOUBT_NONE;
 
-	/* Without the guard, a block would let a master that returns empty erase this copy, too. */
-	if (doubt_may_share(doubt, f) && f->is_guarded)
+	/* Without the remote check, a block would expose this copy to an empty master. */
+	if (doubt_may_share(doubt, f) && f->is_remote_check_working)
 		doubt->note.kind = DOUBT_SHARED;
 
 	/* After a restart of svipd alone, the Sentinels will confirm the link in a moment. */

@@ -35,13 +35,13 @@ struct doubt_facts {
 	bool follows_other;         /* that replicates another node's Redis than the master */
 	bool within;                /* the samples prove that it is within the limit */
 	bool peer_doubts;
-	bool is_guarded; /* the guard works (cluster/guard.h) */
+	bool is_remote_check_working; /* cluster/remote_check.h */
 };
 
 /* Returns true if the Redis is the master, or has followed it since its own start. */
 bool doubt_has_met_master(const struct doubt_facts *);
 
-/* Returns true if the node would share a peer's doubt, provided that it `is_guarded`. */
+/* Returns true if the node would share a peer's doubt, provided that the remote check works. */
 bool doubt_may_share(const struct doubt *, const struct doubt_facts *);
 
 /* Updates what is known of the Redis' past, and begins or ends the doubt. */

@@ -4,9 +4,9 @@
 
 #include <string.h>
 
-#include "cluster/guard.h"
 #include "cluster/liveness.h"
 #include "cluster/master.h"
+#include "cluster/remote_check.h"
 #include "cluster/target_share.h"
 #include "os/clock.h"
 #include "runtime/context.h"
@@ -33,7 +33,7 @@ doubt_watch_resume(int instance, const struct doubt_note *note)
 	watch_of(instance)->doubt.note = *note;
 	watch_of(instance)->at_start = note->past;
 	if (note->kind == DOUBT_SHARED)
-		guard_resume(instance);
+		remote_check_resume(instance);
 }
 
 void
@@ -96,11 +96,11 @@ doubt_watch_sample(int instance, const struct replication_info *info,
 		.follows_other = follows_other_node(info, &m),
 		.within = within,
 		.peer_doubts = !w->doubt.had_contact && is_doubt_offered(instance),
-		.is_guarded = guard_judge(instance) == GUARD_WORKS };
+		.is_remote_check_working = remote_check_judge(instance) == REMOTE_CHECK_WORKS };
 
 	doubt_judge(&w->doubt, &f);
 	if (w->doubt.note.kind == DOUBT_SHARED || doubt_may_share(&w->doubt, &f))
-		guard_read_settings(instance, m.now);
+		remote_check_read_settings(instance, m.now);
 	doubt_watch_hear_replica(instance, m.core->conf.self, own);
 	if (!doubt_has_met_master(&f) && m.majority)
 		past_share_send(instance, &w->doubt.note.past);
@@ -201,7 +201,7 @@ doubt_watch_is_suspended(int instance)
 	const struct master *m = master_of(instance);
 
 	return m->doubt.doubt.note.kind == DOUBT_SHARED && !m->max_loss.block.proven &&
-	       guard_judge(instance) != GUARD_WORKS &&
+	       remote_check_judge(instance) != REMOTE_CHECK_WORKS &&
 	       liveness_is_unattended(
 	           &context_get()->core, slot_of(instance)->trigger.node, clock_ms());
 }

@@ -44,7 +44,8 @@ void doubt_watch_hear_replica(int instance, int node, const struct record_replic
 void doubt_watch_listed(int instance, const struct survey *);
 
 /*
- * Returns true if only a shared doubt calls for a block, and the guard is needed but does not work.
+ * Returns true if only a shared doubt calls for a block, and the remote check is needed but does
+ * not work.
  */
 bool doubt_watch_is_suspended(int instance);
 

@@ -5,10 +5,10 @@
  */
 #include "restart_remote.h"
 
-#include "cluster/guard.h"
 #include "cluster/liveness.h"
 #include "cluster/master.h"
 #include "cluster/pause.h"
+#include "cluster/remote_check.h"
 #include "cluster/survey.h"
 #include "os/clock.h"
 #include "os/log.h"
@@ -139,7 +139,7 @@ restart_remote_watch(int instance, const struct svip_host *host)
 	survey_end(instance, SURVEY_DEMOTE);
 
 	/* A check begins if the local Redis is in danger, and ends if the master's svipd runs. */
-	r->is_checked = guard_judge(instance) != GUARD_OFF &&
+	r->is_checked = remote_check_judge(instance) != REMOTE_CHECK_OFF &&
 	                liveness_is_unattended(m.core, slot_of(instance)->trigger.node, m.now) &&
 	                (is_running(c) || (host != NULL && may_copy_master(instance)));
 	if (!r->is_checked) {

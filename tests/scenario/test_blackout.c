@@ -234,9 +234,9 @@ STORY(an_old_note_of_an_empty_master_does_not_excuse_the_loss_of_its_files)
 	CHECK(master() != A && fake_redis_last(&world->redis[master()])->keys != 0);
 }
 
-/* ---- a pause turns the guard off ---- */
+/* ---- a pause turns the remote check off ---- */
 
-STORY(a_pause_is_refused_while_blocked_replicas_depend_on_the_guard)
+STORY(a_pause_is_refused_while_blocked_replicas_depend_on_the_remote_check)
 {
 	start(.before = aof_everywhere);
 	go_down_in_turn(shut_down, power_off, power_off);
@@ -277,7 +277,7 @@ STORY(a_restore_into_a_stopped_cluster_can_pause_without_force)
 	SAYS(svipctl(A, "auto-failover pause"), SUCCESS);
 }
 
-STORY(a_forced_pause_keeps_the_guard_from_touching_the_master)
+STORY(a_forced_pause_keeps_the_remote_check_from_touching_the_master)
 {
 	start(.before = aof_everywhere);
 	go_down_in_turn(shut_down, shut_down, shut_down);
