@@ -308,9 +308,9 @@ a_default_differs_from_off_but_is_safe_beside_it(void **state)
 	assert_string_equal(difference(BASE_TEXT, BASE_TEXT "max-data-loss = 1m"), "a");
 }
 
-/* The values are the start of what svipd 2.1.0 sends as the digest of its settings. */
+/* The values are the start of what svipd 2.2.0 sends as the digest of its settings. */
 static void
-a_file_keeps_the_digest_that_it_has_in_2_1_0(void **state)
+a_file_keeps_the_digest_that_it_has_in_2_2_0(void **state)
 {
 	static const struct {
 		const char *lines, *digest;
@@ -464,7 +464,7 @@ main(void)
 		cmocka_unit_test(sample_configuration_is_valid),
 		cmocka_unit_test(auto_failover_is_on_by_default_and_changes_two_other_defaults),
 		cmocka_unit_test(a_default_differs_from_off_but_is_safe_beside_it),
-		cmocka_unit_test(a_file_keeps_the_digest_that_it_has_in_2_1_0),
+		cmocka_unit_test(a_file_keeps_the_digest_that_it_has_in_2_2_0),
 		cmocka_unit_test(
 		    a_stored_configuration_keeps_the_default_of_max_data_loss_apart_from_off),
 		cmocka_unit_test(sample_configuration_shows_keys_with_their_defaults),

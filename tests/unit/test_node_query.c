@@ -24,7 +24,8 @@ channel_client_node(const struct settings *set, int node, enum channel_kind kind
     size_t len, struct answer *a)
 {
 	assert_int_not_equal(node, set->self);
-	snprintf(asked, sizeof(asked), "%d %.*s", (int)kind, (int)len, (const char *)body);
+	snprintf(asked, sizeof(asked), "%d %.*s", (int)kind, (int)len,
+	    len > 0 ? (const char *)body : "");
 	*a = (struct answer){ .why = "connection refused" };
 	if (said[node] != NULL)
 		*a = (struct answer){ (uint8_t *)strdup(said[node]), strlen(said[node]), "" };
@@ -118,7 +119,7 @@ what_differs_is_told(void **state)
 	assert_json(node_query_diff(here, here, 1),
 	    "{\"differences\":[],\"error\":null,\"left_out\":0,\"node\":\"10.0.0.12\","
 	    "\"reachable\":true,\"running\":false,\"same\":true}");
-	assert_string_equal(asked, "1 form = \"2\"\n");
+	assert_string_equal(asked, "1 ");
 	assert_json(node_query_diff(here, here, 2),
 	    "{\"differences\":[{\"here\":\"info\",\"key\":\"log-level\",\"there\":\"debug\"}],"
 	    "\"error\":null,\"left_out\":0,\"node\":\"10.0.0.13\","
