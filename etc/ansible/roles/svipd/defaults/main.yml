@@ -1,6 +1,7 @@
 ---
 # Required, without a default:
-#   svipd_address   for each host: its own IP address
+#   svipd_address   for each host: the IP address by which Sentinel knows its Redis; behind NAT,
+#                   an address of its own
 #   svipd_package   a .deb or .rpm file on the control node
 #   svipd_cluster   a name for the cluster
 #   svipd_key       the line that "svipctl keygen" or "openssl rand -hex 32" prints
