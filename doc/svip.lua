@@ -95,6 +95,7 @@ local f = {
 	steering = ProtoField.none("svip.steering", "Steering"),
 	steering_epoch = ProtoField.uint64("svip.steering.epoch", "Epoch"),
 	steering_request = ProtoField.uint64("svip.steering.request", "Requested run id (hash)", base.HEX),
+	steering_redis = ProtoField.uint64("svip.steering.redis", "Address of Redis (hashes)", base.HEX),
 	steering_denied = ProtoField.bool("svip.steering.denied", "CONFIG denied", 8, nil, 0x02),
 	steering_renamed = ProtoField.bool("svip.steering.renamed", "CONFIG renamed", 8, nil, 0x04),
 	steering_no_store = ProtoField.bool("svip.steering.no_store", "Cannot store state", 8, nil, 0x08),
@@ -188,6 +189,7 @@ local function steering(tree, b, at)
 	local t = tree:add(f.steering, b(at, INSTANCE))
 	t:add(f.steering_epoch, b(at + 24, 8))
 	t:add(f.steering_request, b(at + 32, 8))
+	t:add(f.steering_redis, b(at + 40, 8))
 	for _, flag in ipairs({ f.steering_denied, f.steering_renamed, f.steering_no_store, f.steering_track, f.steering_unsure }) do
 		t:add(flag, b(at + 55, 1))
 	end

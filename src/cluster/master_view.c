@@ -53,18 +53,49 @@ master_view_node(const struct settings *set, const struct svip_host *h)
 	return svip_host_addr(h, &a) ? svip_addr_find(&a, set->node, set->n_nodes) : -1;
 }
 
+uint64_t
+master_view_pack_address(const struct svip_host *given, const struct svip_host *resolved)
+{
+	return svip_host_id(given) << 32 | (uint32_t)svip_host_id(resolved);
+}
+
+bool
+master_view_has_told(const struct slot_names *names, int node, const struct svip_host *h)
+{
+	uint64_t told = names->told[node];
+
+	return told != 0 && ((uint32_t)svip_host_id(h) == told >> 32 ||
+	                        (uint32_t)svip_host_id(h) == (uint32_t)told);
+}
+
+int
+master_view_redis_node(
+    const struct settings *set, const struct slot_names *names, const struct svip_host *h)
+{
+	int node = names->master != 0 && names->master == svip_host_id(h)
+	               ? svip_addr_find(&names->node, set->node, set->n_nodes)
+	               : master_view_node(set, h);
+	uint32_t possible = 0;
+
+	/* 1. It has a node's address in `nodes`, or is a master whose name resolves to that. */
+	if (node != -1)
+		return node;
+
+	/* 2. A node has told that address. Two may do so by mistake. */
+	for (int p = 0; p < set->n_nodes; p++)
+		possible |= (uint32_t)master_view_has_told(names, p, h) << p;
+
+	/* 3. Otherwise it is on the one node that could not tell, as when a host is still off. */
+	possible = possible ?: names->unheard;
+	return __builtin_popcount(possible) == 1 ? __builtin_ctz(possible) : -1;
+}
+
 static int
 find_node(const struct master_view *m, const struct settings *set, const struct slot_names *names)
 {
-	int node;
+	int node = m->me ? m->core->conf.self : master_view_redis_node(set, names, m->master);
 
-	if (m->me)
-		return m->core->conf.self;
-	node = names->master == m->id ? svip_addr_find(&names->node, set->node, set->n_nodes)
-	                              : master_view_node(set, m->master);
-	/*
-	 * Behind NAT, the address identifies no node. Take the one that has the VIP, or claims it.
-	 */
+	/* A node also recognises addresses that it does not tell. It then has or claims the VIP. */
 	for (int p = 0; node == -1 && p < m->core->conf.n_nodes; p++) {
 		const struct peer_instance *pi = &m->in->peer[p];
 

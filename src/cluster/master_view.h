@@ -19,7 +19,10 @@ enum name_fault {
 	NAME_OTHER_REDIS, /* it resolves to this host, but Sentinel reports another run id */
 };
 
-/* Host names that Sentinel reports (cluster/address.c, cluster/named_master.c). */
+/*
+ * The names and addresses by which Sentinel knows the nodes' Redis (cluster/address.c,
+ * cluster/named_master.c, cluster/target_share.c).
+ */
 struct slot_names {
 	/* What is wrong with the host name in errors.name. */
 	enum name_fault fault;
@@ -28,6 +31,13 @@ struct slot_names {
 	uint64_t master; /* svip_host_id() of a master whose name resolves to a node; or 0 */
 	/* The node to which the name of `master` resolves. */
 	struct svip_addr node;
+	/* What each node has told of its Redis, from master_view_pack_address(); 0: nothing. */
+	uint64_t told[SVIP_NODES_MAX];
+	/*
+	 * A bit for each node that has sent no report, if all others have told an address, and
+	 * Sentinel knows the local Redis by another one than `nodes` has. Otherwise 0.
+	 */
+	uint32_t unheard;
 };
 
 /* Only recent replies count (core_fresh()). */
@@ -73,5 +83,16 @@ struct master_view master_view_read(const struct core *, const struct settings *
 
 /* Returns the index of the node whose address in `nodes` is this host, or -1. */
 int master_view_node(const struct settings *, const struct svip_host *);
+
+/*
+ * Returns the node that runs the Redis which Sentinel knows as this host, or -1 if that is unknown.
+ * The Redis may then be outside the cluster, or on a node that has not told its address.
+ */
+int master_view_redis_node(
+    const struct settings *, const struct slot_names *, const struct svip_host *);
+
+/* Returns what a node tells of its Redis. Sentinel may report a host name or its address. */
+uint64_t master_view_pack_address(const struct svip_host *given, const struct svip_host *resolved);
+bool master_view_has_told(const struct slot_names *, int node, const struct svip_host *);
 
 #endif

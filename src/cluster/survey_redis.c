@@ -371,7 +371,7 @@ answers_its_node(int instance, const struct svip_host *host, svip_ms now)
 {
 	const struct context *d = context_get();
 	const struct slot *slot = &d->slot[instance];
-	int node = master_view_node(d->set, host);
+	int node = master_view_redis_node(d->set, &slot->names, host);
 	enum node_redis redis;
 
 	if (node == -1 || host->port != slot->conf->redis.port)

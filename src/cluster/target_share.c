@@ -8,6 +8,7 @@
 #include "master.h"
 #include "os/clock.h"
 #include "runtime/context.h"
+#include "runtime/host_names.h"
 #include "runtime/records.h"
 
 enum {
@@ -21,15 +22,55 @@ enum {
 /* For each peer, the process (incarnation) that has been sent all of this node's records. */
 static uint64_t greeted[SVIP_NODES_MAX];
 
+/* A silent node keeps the address that it has told last. */
+static void
+update_addresses(int instance)
+{
+	const struct context *d = context_get();
+	const struct set_instance *conf = slot_of(instance)->conf;
+	const struct svip_host *given = conf->announce.port != 0 ? &conf->announce : &conf->redis;
+	struct slot_names *names = &slot_of(instance)->names;
+	struct svip_host resolved;
+	uint32_t unheard = 0;
+	bool all_tell = true;
+
+	for (int p = 0; p < d->set->n_nodes; p++) {
+		const struct target_report *r = &master_of(instance)->peer_report[p];
+		bool heard = r->at != 0 && r->incarnation == d->core.peer[p].incarnation;
+
+		names->told[p] = heard ? r->redis : 0;
+		unheard |= (uint32_t)(!heard && p != d->set->self) << p;
+		all_tell &= !heard || r->redis != 0;
+	}
+	names->told[d->set->self] = names->unheard = 0;
+	if (set_nodes_tell(conf))
+		return;
+	resolved = *given;
+	host_names_recall(&resolved);
+	names->told[d->set->self] = master_view_pack_address(given, &resolved);
+	if (all_tell && svip_host_addr(&resolved, &(struct svip_addr){ 0 }) &&
+	    master_view_node(d->set, &resolved) == -1)
+		names->unheard = unheard;
+}
+
+void
+target_share_update_addresses(void)
+{
+	CORE_EACH(s, &context_get()->core)
+		update_addresses(s);
+}
+
 static bool
 fill(int instance, struct record *r)
 {
 	struct target_report *own = &master_of(instance)->report;
 
 	own->at = clock_ms();
-	r->steering = (struct record_steering){
-		.epoch = own->epoch, .run_id = own->run_id, .flags = own->flags | TARGET_PRESENT
-	};
+	update_addresses(instance);
+	r->steering = (struct record_steering){ .epoch = own->epoch,
+		.run_id = own->run_id,
+		.flags = own->flags | TARGET_PRESENT,
+		.redis = slot_of(instance)->names.told[context_get()->set->self] };
 	return true;
 }
 
@@ -132,8 +173,10 @@ target_share_heard(int node, const struct heartbeat *hb)
 		*last = (struct target_report){ .epoch = said->epoch,
 			.run_id = said->run_id,
 			.flags = said->flags,
+			.redis = said->redis,
 			.incarnation = hb->incarnation,
 			.at = clock_ms() };
+		update_addresses(r.instance);
 	}
 	return requests;
 }

@@ -14,6 +14,7 @@
 struct target_report {
 	uint64_t epoch, run_id;
 	unsigned flags;
+	uint64_t redis; /* a peer's Redis, from master_view_pack_address(); 0: `nodes` shows it */
 	/* Identifies the sender's process. A mismatch shows a restart, or changed node indexes. */
 	uint64_t incarnation;
 	svip_ms at;      /* when it was heard, or sent */
@@ -42,6 +43,9 @@ bool target_share_repeat(svip_ms now);
  * request to promote a replica.
  */
 bool target_share_heard(int node, const struct heartbeat *);
+
+/* Copies the told addresses into the slots. Call it when the nodes' indexes may have changed. */
+void target_share_update_addresses(void);
 
 /* Returns the node's flags, or 0 if it is silent or its present process has sent no record. */
 unsigned target_share_flags(int instance, int node);

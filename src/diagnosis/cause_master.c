@@ -176,11 +176,12 @@ cause_redis_port(struct cause *c)
 	const struct set_instance *conf = c->conf;
 	const struct listing *check = &c->slot->listing;
 	const struct svip_host *master = named_in_vain(c);
+	int node = master != NULL ? report_redis_node(c->report, c->index, master) : -1;
 	uint16_t port = 0;
 
 	if (!set_nodes_tell(conf))
 		return false;
-	if (master != NULL && report_redis_node(c->report, c->index, master) != -1)
+	if (node != -1 && !master_view_has_told(&c->slot->names, node, master))
 		port = master->port;
 	else if (check->absent >= SURE)
 		port = check->other_port;

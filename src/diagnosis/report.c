@@ -51,9 +51,5 @@ report_sentinel_node(const struct report *r, int sentinel)
 int
 report_redis_node(const struct report *r, int instance, const struct svip_host *host)
 {
-	const struct slot_names *names = &r->slot[instance].names;
-
-	if (names->master != 0 && names->master == svip_host_id(host))
-		return svip_addr_find(&names->node, r->set->node, r->set->n_nodes);
-	return master_view_node(r->set, host);
+	return master_view_redis_node(r->set, &r->slot[instance].names, host);
 }

@@ -34,7 +34,8 @@ is_named(const struct plan_facts *f, const struct replica *r)
 {
 	struct svip_addr addr;
 
-	return svip_host_addr(&r->listed.host, &addr) && svip_addr_same(&addr, &f->to);
+	return (svip_host_addr(&r->listed.host, &addr) && svip_addr_same(&addr, &f->to)) ||
+	       svip_addr_same(&r->node_addr, &f->to);
 }
 
 static bool

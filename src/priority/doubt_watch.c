@@ -81,7 +81,7 @@ follows_other_node(const struct replication_info *info, const struct master_view
 	if (info->master || m->node == -1 || svip_host_id(&upstream) == m->id)
 		return false;
 	(void)host_names_resolve(&upstream);
-	node = master_view_node(context_get()->set, &upstream);
+	node = master_view_redis_node(context_get()->set, &slot_of(m->instance)->names, &upstream);
 	return node != -1 && node != m->node;
 }
 

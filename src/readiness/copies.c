@@ -13,7 +13,7 @@ static bool
 is_running(int instance, const struct member_replica *r, const struct svip_host *host, svip_ms now)
 {
 	const struct context *d = context_get();
-	int node = r->down ? master_view_node(d->set, host) : -1;
+	int node = r->down ? master_view_redis_node(d->set, &d->slot[instance].names, host) : -1;
 
 	if (node == -1)
 		return !r->down;

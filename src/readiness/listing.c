@@ -48,7 +48,7 @@ look(int instance, int sentinel, const struct survey *f)
 	for (int i = 0; i < a->n_replicas; i++) {
 		const struct replication_candidate *r = &a->replica[i];
 		bool good = plan_excluded(r) == NULL;
-		int node = master_view_node(d->set, &r->host);
+		int node = master_view_redis_node(d->set, &slot->names, &r->host);
 		struct svip_addr addr = { .family = 0 }; /* stays unset for a host name */
 
 		if (svip_host_addr(&r->host, &addr) && ifcache_owner(&addr) != -1) {

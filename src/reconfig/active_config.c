@@ -15,6 +15,7 @@
 #include "cluster/master.h"
 #include "cluster/reconnect.h"
 #include "cluster/setup_check.h"
+#include "cluster/target_share.h"
 #include "conf/change.h"
 #include "failover/cancellation.h"
 #include "failover/failover.h"
@@ -172,6 +173,7 @@ active_config_tell_io(void)
 	remote_master_follow(set);
 	heartbeat_io_nodes(set);
 	movers_forget_peers();
+	target_share_update_addresses();
 	addresses_rejoin();
 	announcer_schedule(&set->arp);
 	login_check_soon();

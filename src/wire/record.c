@@ -94,13 +94,13 @@ get_position(const struct fields *f, struct record_position *p)
 static struct fields
 put_steering(const struct record_steering *s)
 {
-	return (struct fields){ s->epoch, s->run_id, 0, s->flags };
+	return (struct fields){ s->epoch, s->run_id, s->redis, s->flags };
 }
 
 static bool
 get_steering(const struct fields *f, struct record_steering *s)
 {
-	*s = (struct record_steering){ f->at24, f->at32, (unsigned)f->at48 };
+	*s = (struct record_steering){ f->at24, f->at32, (unsigned)f->at48, f->at40 };
 	return true;
 }
 

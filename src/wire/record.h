@@ -41,6 +41,7 @@ struct record_steering {
 	uint64_t epoch;  /* the config-epoch of the master to be replaced */
 	uint64_t run_id; /* hash of the run id of the Redis to promote; 0: none */
 	unsigned flags;  /* enum target_flag */
+	uint64_t redis; /* hashes of the address by which Sentinel knows the sender's Redis, or 0 */
 };
 
 /* Where the clients' writes end in the replication stream of the sender's master. */

@@ -3,12 +3,15 @@
 #ifndef RULES_HANDOVER_FIXTURE_H
 #define RULES_HANDOVER_FIXTURE_H
 
+#include "cluster/master_view.h"
 #include "failover/handover_in.h"
 #include "table.h"
 
 static struct handover handover;
 static struct handover_facts known;
 static struct survey surveyed;
+static struct settings settings = { .n_nodes = 3 };
+static const struct slot_names untold;
 /* The Sentinel to ask, its list of the replicas, and their own answers. */
 static struct survey_sentinel *const leader = &surveyed.sentinel[0];
 static struct replication_candidate *const entries = surveyed.sentinel[0].replica;
@@ -54,6 +57,8 @@ start_live(void)
 		.usable = { true, true },
 		.auto_failover = true };
 	surveyed = (struct survey){ .n_nodes = 3,
+		.set = &settings,
+		.names = &untold,
 		.node[2].master = true,
 		.n_sentinels = 2,
 		.replid = master.at.replid,
@@ -63,6 +68,7 @@ start_live(void)
 	*leader = (struct survey_sentinel){ .answered = true, .listed = true, .n_replicas = 2 };
 	for (int i = 0; i < 2; i++) {
 		(void)svip_host_addr(&redis[i], &surveyed.node[i].addr);
+		settings.node[i] = surveyed.node[i].addr;
 		surveyed.replica[i] =
 		    (struct replication_replica){ .host = redis[i], .online = true };
 		entries[i] = (struct replication_candidate){

@@ -111,6 +111,8 @@ restart_start_comparing(void)
 	d->slot[0] = (struct slot){ .conf = &conf,
 		.restart.data.now = { .at.replid = NEW_LINEAGE, .started_empty = true } };
 	fixture.survey = (struct survey){ .majority = 1,
+		.set = d->set,
+		.names = &d->slot[0].names,
 		.n_sentinels = 1,
 		.n_answers = 1,
 		.sentinel[0] = { .listed = true,

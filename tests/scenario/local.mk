@@ -2,6 +2,7 @@
 # The real main process among fake servers, on a fake clock. scenario.h tells how to write a story.
 
 scenario_stories = \
+	%D%/test_addresses.c \
 	%D%/test_advice.c \
 	%D%/test_blackout.c \
 	%D%/test_boot.c \

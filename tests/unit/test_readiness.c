@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "cluster/master_view.h"
 #include "readiness/readiness.h"
 
 static struct survey f;
@@ -19,8 +20,12 @@ static void
 healthy(int self)
 {
 	static const char *const names[] = { "10.0.0.11", "10.0.0.12", "10.0.0.13" };
+	static struct settings set = { .n_nodes = 3 };
+	static const struct slot_names untold;
 
 	f = (struct survey){ .name = "m",
+		.set = &set,
+		.names = &untold,
 		.subject = "this host",
 		.master = &host[0],
 		.self = self,
@@ -36,7 +41,8 @@ healthy(int self)
 		.n_replicas = 2 };
 	for (int i = 0; i < 3; i++)
 		assert_true(svip_host_parse(names[i], 6379, &host[i]) &&
-		            svip_host_addr(&host[i], &f.node[i].addr));
+		            svip_host_addr(&host[i], &f.node[i].addr) &&
+		            svip_host_addr(&host[i], &set.node[i]));
 	f.node[0].master = true;
 	for (int k = 0; k < 3; k++) {
 		f.sentinel[k] = (struct survey_sentinel){ .host = &host[k],

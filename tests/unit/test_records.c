@@ -43,8 +43,8 @@ the_layouts_are_those_of_the_protocol(void **state)
 	} cases[] = {
 		{ { RECORD_POSITION, .position = { 7, 0xabd, 4711, 0 } }, 0x706f736974697f6e,
 		    { 7, 0xabd, 4711, 1 } },
-		{ { RECORD_STEERING, .steering = { 7, 0xdef, 0x11 } }, 0x7374656572697e67,
-		    { 7, 0xdef, 0, 0x11 } },
+		{ { RECORD_STEERING, .steering = { 7, 0xdef, 0x11, 0xabc } }, 0x7374656572697e67,
+		    { 7, 0xdef, 0xabc, 0x11 } },
 		{ { RECORD_WRITE_END, .write_end = { 7, 0xabd, 4700, 4711, 16, true } },
 		    0x7772697465657e64, { 7, 0xabd, 4711, 0x0000000b00000043 } },
 		{ { RECORD_WRITE_END, .write_end = { 7, 0xabd, 0, 4711, 0, false } },

@@ -10,7 +10,7 @@ from automatic import (DEFAULTS, ON, assert_nothing_lost, break_replication, cau
                        shut_down, stays, wait_sentinel_gives_up)
 from cluster import RELEASES, program
 from configs import apply, in_force, quoted
-from netns import eventually, now
+from netns import eventually, ip, now
 from restarts import GOES_ON, replace
 
 LEASE = 4.0  # longer than a start on a slow machine
@@ -304,3 +304,23 @@ def test_the_note_of_a_stop_outlasts_a_change_of_release_before_the_boot(make_cl
     c.wait_holder("h1", patience=60)
     eventually(lambda: not list(c.dir.glob("*/svipd.conf.stale")), "the notes are removed", patience=60)
     assert_nothing_lost(c, writer, "h1")
+
+
+def test_hosts_with_two_addresses_hand_over_throughout_an_upgrade_and_back(make_cluster, old):
+    """`nodes` has other addresses than Sentinel. A release may not tell its peers by which one its Redis is known."""
+    c = make_released(make_cluster, old, start=False)
+    second = {name: c.address(name).replace("10.77.", "10.78.") for name in c.nodes}
+    nodes = "{ " + ", ".join(f'"{address}"' for address in second.values()) + " }"
+    for name in c.nodes:
+        ip(f"addr add {second[name]}/24 dev eth0", ns=c.hosts[name].ns)
+        c.write_config(name, c.config(nodes=nodes, announce=f'"{c.address(name)}"'))
+    c.start()
+    writer = c.writer(timeout=3)
+    holder = "h1"
+    for names, release in (("h1",), None), (("h2",), None), (("h3",), None), (("h1", "h3"), old):
+        for name in names:
+            change_to(c, name, release)
+        c.wait_sentinels()
+        c.handover(holder)
+        holder = c.wait_settled(but=[holder])
+    assert_nothing_lost(c, writer, holder)
