@@ -227,7 +227,7 @@ advise_stranger(struct cause *c, const struct svip_host *h)
 		    "%s. Otherwise, on that host, let the name resolve to its address in `nodes` (/etc/hosts); or set there, in a per-host file that svipd.conf includes: announce = \"%s\"; then: «svipctl reload»",
 		    c->next, announced(c, h));
 	return cause_next(c,
-	    "%s. Otherwise `nodes` should have \"%s\", the address that Sentinel knows: follow \"Add a host\" in OPERATE.md, or \"Change addresses\" if that host is a node under another address. Only if that is impossible, as behind NAT or in a container, set in a per-host file that svipd.conf includes: announce = \"%s\"",
+	    "%s. Otherwise `nodes` should have \"%s\", the address that Sentinel knows. For a new host, follow \"Add a host\" in OPERATE.md. Only if `nodes` cannot have it, as behind NAT or in a container, set in a per-host file that svipd.conf includes: announce = \"%s\"",
 	    c->next, h->name, announced(c, h));
 }
 
@@ -402,7 +402,7 @@ cause_not_announced(struct cause *c)
 		           "%s: no Sentinel lists the local Redis, %s: it can't be promoted, unless it is only hidden by replica-announced no",
 		           conf->name, own);
 	cause_next(c,
-	    "if that is the local Redis, `nodes` should have that address for this host: follow \"Change addresses\" in OPERATE.md. Only if that is impossible, as behind NAT or in a container, set in a per-host file that svipd.conf includes: announce = \"%s\"; then: «svipctl reload». But if the Sentinels cannot reach it there, " READINESS_MISANNOUNCED,
+	    "if that is the local Redis, `nodes` should have that address for this host. Only if that is impossible, as behind NAT or in a container, set in a per-host file that svipd.conf includes: announce = \"%s\"; then: «svipctl reload». But if the Sentinels cannot reach it there, " READINESS_MISANNOUNCED,
 	    announced(c, known));
 	return cause_say(c,
 	    "%s: Sentinel does not know the local Redis as %s, but knows %s, which is not in `nodes`: this node would not notice its promotion",

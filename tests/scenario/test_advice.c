@@ -732,7 +732,8 @@ STORY(advice_considers_first_that_a_stranger_belongs_to_another_cluster)
 	start(.hosts = 4, .no_svipd = 1 << D, .no_sentinel = 1 << D, .manual = true);
 	run(15000);
 	SAYS(first_problem(B, "next"),
-	    "another cluster*A foreign Redis has joined*Add a host*Change addresses*announce = ");
+	    "another cluster*A foreign Redis has joined*Add a host*announce = ");
+	SAYS(first_problem(B, "next"), "!Change addresses");
 	tell_redis(D, "CONFIG SET replica-priority 1");
 	run(11000);
 	tell_sentinel(A, "SENTINEL FAILOVER mymaster");
