@@ -108,3 +108,31 @@ STORY(a_master_of_which_nobody_tells_is_not_put_on_a_host_that_is_off)
 	SAYS(svipctl_members(B), text("%s - [!m]", net_node_address(C)));
 	CHECK(holder() == A);
 }
+
+/* D has a foreign Redis, and no running svipd has heard of C. */
+static void
+restart_while_c_is_off(void)
+{
+	start(.announces = true, .hosts = 4, .no_svipd = 1 << D, .no_sentinel = 1 << D);
+	power_off(C);
+	for (int h = A; h <= B; h++) {
+		kill_svipd(h);
+		start_svipd(h);
+		run(8000);
+	}
+}
+
+/* Sentinel does not list D, so nothing suggests that it is the Redis of C. */
+STORY(a_migration_is_recognised_while_a_host_has_been_off_since_the_start)
+{
+	restart_while_c_is_off();
+	tell_redis(D, "REPLICAOF NO ONE");
+	run(100);
+	for (int h = A; h <= B; h++)
+		world->sentinel[h].redis[D].known = false;
+	tell_redis(A, "REPLICAOF 10.0.0.14 6379");
+	run(8000);
+	never(FAILOVER);
+	for (int h = A; h <= B; h++)
+		SAYS(svipctl_status(h), "Sentinel will end this copy with a failover");
+}
