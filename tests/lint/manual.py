@@ -20,7 +20,7 @@ MARKDOWN = [TOP / "README.md", TOP / "NEWS.md", TOP / "HACKING.md", TOP / "tests
 # All pages, by the names with which a text refers to them.
 PAGES = {page.name: page for page in MARKDOWN} | {f"{page.stem}({page.suffix[1:]})": page for page in TOP.glob("doc/*.[58]")}
 
-WORDS_MAX = 72500  # of the operator's manual, as wc -w counts them
+WORDS_MAX = 71500  # of the operator's manual, as wc -w counts them
 
 # Each table of codes: its page, its heading, the source files, and the pattern of a code in those files.
 CODES = [
