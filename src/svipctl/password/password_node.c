@@ -138,7 +138,7 @@ fill_file(int fd, const char *text, const struct stat *like)
 	errno = ENOSPC; /* a short write sets no errno */
 	return write(fd, text, strlen(text)) == (ssize_t)strlen(text) &&
 	       fchown(fd, like->st_uid, like->st_gid) == 0 &&
-	       fchmod(fd, like->st_mode & ACCESSPERMS) == 0 && fsync(fd) == 0;
+	       fchmod(fd, like->st_mode & 0777) == 0 && fsync(fd) == 0;
 }
 
 /* The path had no link when it was checked, but svipd's user may have planted one since. */
