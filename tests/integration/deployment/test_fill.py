@@ -99,7 +99,9 @@ def test_a_new_cluster_gets_and_keeps_every_write_of_a_running_server(
         hosts[1].follows("Take a backup")
     for host in hosts:
         host.type("systemctl stop $R-sentinel")
-    h1.repeats("Fill a new cluster", 0, says="^OK OK",
+    # The old server rejects this user, as a Redis before 6.0 rejects the `default` that `svipctl password` leaves.
+    call(c, "h1", "CONFIG", "SET", "masteruser", "unknown")
+    h1.repeats("Fill a new cluster", 0, says="^OK OK OK",
                own={"10.0.0.9": c.address("old"), "read -rsp": f"read <<<{shlex.quote(password)} -rsp"})
     keys = [f"meanwhile{second}" for second in range(SENTINEL_WOULD_ACT)]
     for key in keys:
