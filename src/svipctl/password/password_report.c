@@ -29,11 +29,12 @@ lacks_password(const struct password *p, const struct password_server *s)
 	return password_server_changes(p, s) && s->is_open;
 }
 
-/* Before Redis 7.0, Sentinel logs every value of SENTINEL SET, and has no other way to take one. */
+/* Before Redis 6.2.8, Sentinel reports every value of SENTINEL SET as an event. */
 static bool
 logs_password(const struct password *p, const struct password_server *s)
 {
-	if (s->master != NULL || strverscmp(server_info_text(s->info, "redis_version"), "7") >= 0)
+	if (s->master != NULL ||
+	    strverscmp(server_info_text(s->info, "redis_version"), "6.2.8") >= 0)
 		return false;
 	for (int i = 0; i < p->set->n_instances; i++) {
 		if (password_scope_has_master(p, &p->set->instance[i]))
@@ -107,7 +108,7 @@ password_report_plan(const struct password *p)
 		    plan, text_of("Name that file and the user default in %s", p->set->file));
 	plan_change(plan, "Reload svipd on this node");
 	plan_on_servers(p, plan,
-	    "With --finish, these Sentinels write the password into their own logs, because they are older than Redis 7.0",
+	    "With --finish, these Sentinels write the password into their own logs, and pass it to their subscribers and any notification script, unless you first upgrade them to Redis 6.2.8",
 	    logs_password);
 	if (json_array_size(p->absent) > 0)
 		plan_change(plan, text_of("Go on without: %s", password_join(p->absent)));

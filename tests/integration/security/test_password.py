@@ -13,7 +13,7 @@ import subprocess
 
 import certificates
 import pytest
-from cluster import SENTINEL_PORT, Instance, server_version
+from cluster import SENTINEL_PORT, Instance
 from netns import eventually, run
 from passwords import Client, Secured, assert_never_rejected, hash_password, start_clients
 from preload import build, no_asan
@@ -44,6 +44,11 @@ def start_with_tls(make_cluster, **options):
 
 
 def prove(c, clients):
+def logs_passwords(c):
+    version = re.search(r"redis_version:(\d+)\.(\d+)\.(\d+)", c.call("h1", SENTINEL_PORT, "INFO"))
+    return tuple(map(int, version.groups())) < (6, 2, 8)
+
+
     """No client was rejected and no master has moved. The cluster can fail over and restart, and only an old Sentinel logs a password."""
     assert_never_rejected(clients)
     assert [c.epoch(i) for i in c.instances] == [0] * len(c.instances)
@@ -60,7 +65,7 @@ def prove(c, clients):
         assert c.call(name, SENTINEL_PORT, "SENTINEL", "CKQUORUM", "mymaster").startswith(f"OK {len(c.sentinels)} ")
     assert_never_rejected(clients)
     leaks = {path.name for path in c.dir.glob("*/*.log") if NEW in path.read_text() or OTHER in path.read_text()}
-    assert leaks == ({"sentinel.log"} if server_version() < (7, 0) else set())
+    assert leaks == ({"sentinel.log"} if logs_passwords(c) else set())
 
 
 @pytest.mark.ci
@@ -119,7 +124,7 @@ def test_first_passwords_reach_two_masters_and_a_sentinel_without_svipd(make_clu
     clients = start_clients(c, c.passwords)
     c.change(OTHER, [SENTINEL_PORT], "--sentinel", clients=clients)
     plan = c.change(NEW, [6379, 6380], clients=clients)["changes"]
-    assert ("into their own logs" in str(plan)) == (server_version() < (7, 0))
+    assert ("into their own logs" in str(plan)) == logs_passwords(c)
     assert c.svipctl("h1", "config", "diff").returncode == 0
     prove(c, clients)
 
