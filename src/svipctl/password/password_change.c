@@ -58,7 +58,7 @@ read_new(struct password *p)
 		    "is empty: type it at the prompt, or give it as the first line of standard input";
 	if (why == NULL && !is_safe_in_files(p->secret))
 		why =
-		    "has a quote, a backslash, white space or a character outside ASCII, which a server may not read back from its file: choose another one";
+		    "has a quote, a backslash, white space or a character outside ASCII, which a server may not read back from its file: choose another one, or " PASSWORD_BY_HAND;
 	if (why != NULL)
 		password_fail(p, text_of("the new password %s", why));
 	password_hash(p->secret, p->hash);

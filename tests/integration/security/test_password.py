@@ -272,7 +272,7 @@ def test_what_is_not_supported_is_refused_before_any_change(make_cluster):
         remount("rw")
 
     for new in "a b", 'a"b', "it's", "a\\b", "a\tb", "\u00e4", "a\0b":
-        refused("choose another one", new=new)
+        refused("choose another one", TABLE, new=new)
     refused("is empty", new="")
     refused("512 characters", TABLE, new="x" * 513)
     assert "hunter2" not in flat(c.run_password("h2", NEW, "hunter2"))
