@@ -88,8 +88,8 @@ bool password_scope_has_master_named(const struct password *, const char *name);
 bool password_scope_has_sentinels(const struct password *);
 /* Returns true if --absent-ok names this host, or one of its addresses. */
 bool password_scope_is_absent(const struct password *, const char *host);
-/* Returns true if this host is a node, by one of its addresses. */
-bool password_scope_is_node(const struct password *, const char *host);
+/* Returns true if this absent host is a node, or may be another address of an absent node. */
+bool password_scope_may_be_node(const struct password *, const char *host);
 
 /* ---- password_server.c ---- */
 
@@ -142,6 +142,8 @@ void password_check_servers(struct password *);
 
 /* Returns true if this run saves the server's file. */
 bool password_steps_would_save(const struct password *, const struct password_server *);
+/* Returns true if the first step saves it only once all nodes have checked their files. */
+bool password_steps_would_save_last(const struct password *, const struct password_server *);
 void password_steps_add(struct password *);
 void password_steps_finish(struct password *);
 

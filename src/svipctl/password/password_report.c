@@ -101,6 +101,8 @@ password_report_plan(const struct password *p)
 	plan_on_servers(p, plan,
 	    "Save the running settings, which drops any edit of the files that is not loaded yet",
 	    password_steps_would_save);
+	plan_on_servers(p, plan, "If this is the last node, also save those of",
+	    password_steps_would_save_last);
 	if (!p->given->finish)
 		plan_change(plan, text_of("Write the new password to %s", p->file));
 	if (password_scope_is_first(p))

@@ -226,7 +226,19 @@ password_scope_is_absent(const struct password *p, const char *host)
 }
 
 bool
-password_scope_is_node(const struct password *p, const char *host)
+password_scope_may_be_node(const struct password *p, const char *host)
 {
-	return has_address(host, p->set->node, p->set->n_nodes);
+	const struct settings *set = p->set;
+
+	for (const struct svip_addr *node = set->node; node < set->node + set->n_nodes; node++) {
+		bool may_be_it = password_scope_is_absent(p, text_addr(node));
+
+		if (has_address(host, node, 1))
+			return true;
+		for (int k = 0; may_be_it && k < set->n_sentinels; k++)
+			may_be_it = !has_address(set->sentinel[k].name, set->node, set->n_nodes);
+		if (may_be_it)
+			return true;
+	}
+	return false;
 }

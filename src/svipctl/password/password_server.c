@@ -41,6 +41,11 @@ check_reply(struct password *p, struct password_server *s, const char *words)
 
 	if (why == NULL)
 		return;
+	if (s->conn.failure == CONN_CLOSED && s->info != NULL && p->progress != PASSWORD_CHANGING)
+		password_fail(p,
+		    text_of(
+		        "%s has closed the connection, as at a restart or a failover: run the same command again",
+		        s->name));
 	if (readiness_reply_unknown_command(s->reply))
 		password_fail(
 		    p, text_of("%s does not know %s, which may be renamed: " PASSWORD_BY_HAND,
@@ -199,10 +204,10 @@ excuse_absence(struct password *p, const struct password_server *s)
 		        "%s does not answer (%s): start it, or add --absent-ok %s if its host is off. If it is gone for good, follow \"Reset the Sentinels\" in OPERATE.md",
 		        s->name, s->conn.why, s->host.name));
 	if (s->master == NULL && password_scope_has_sentinels(p) &&
-	    !password_scope_is_node(p, s->host.name))
+	    !password_scope_may_be_node(p, s->host.name))
 		password_fail(p,
 		    text_of(
-		        "%s is not on a node, so this command could not give it the password later: start it, or " PASSWORD_BY_HAND,
+		        "%s is not at a node's address, and this command can repair only a node later. If it is on a node, also add --absent-ok with that node's address. Otherwise start it, or " PASSWORD_BY_HAND,
 		        s->name));
 	password_note(p->absent, s->name);
 }

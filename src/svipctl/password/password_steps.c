@@ -16,6 +16,13 @@ enum { WATCH_MS = 4000, LOOK_MS = 200 };
 
 #define WORDS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 
+static void __attribute__((noreturn))
+fail_as_changed(struct password *p, const struct password_server *s)
+{
+	password_fail(
+	    p, text_of("somebody else has changed the passwords of %s meanwhile", s->name));
+}
+
 /* ---- accepting the new password ---- */
 
 /* Returns true if every node that is present has a Redis of this master at its own address. */
@@ -35,6 +42,12 @@ are_nodes_known(const struct password *p, const struct set_instance *master)
 	return true;
 }
 
+static bool
+is_at_node_address(const struct password *p, const struct password_server *s)
+{
+	return svip_addr_find(&s->address, p->set->node, p->set->n_nodes) != -1;
+}
+
 /*
  * A rewrite can leave a Redis unable to start. So the first step leaves another node's Redis to
  * that node, which checks its files. A Sentinel rewrites its file all the time anyway.
@@ -44,8 +57,14 @@ password_steps_would_save(const struct password *p, const struct password_server
 {
 	if (p->given->finish || s->master == NULL || s->is_local)
 		return true;
-	return svip_addr_find(&s->address, p->set->node, p->set->n_nodes) == -1 &&
-	       are_nodes_known(p, s->master);
+	return !is_at_node_address(p, s) && are_nodes_known(p, s->master);
+}
+
+/* If the nodes have other addresses than their servers, this Redis may belong to no node. */
+bool
+password_steps_would_save_last(const struct password *p, const struct password_server *s)
+{
+	return !password_steps_would_save(p, s) && !is_at_node_address(p, s);
 }
 
 static void
@@ -74,13 +93,41 @@ accept_new(struct password *p)
 	save_all(p);
 }
 
+static bool
+has_new(struct password *p, struct password_server *s)
+{
+	const redisReply *hashes = password_server_list_hashes(p, s);
+
+	for (size_t i = 0; i < hashes->elements; i++) {
+		if (strcmp(hashes->element[i]->str ?: "", p->hash) == 0)
+			return true;
+	}
+	return hashes->elements == 0;
+}
+
+/* A --finish on another node may have removed it, and this node's svipd would be locked out. */
+static void
+check_all_accept_new(struct password *p)
+{
+	PASSWORD_EACH(s, p) {
+		if (password_server_changes(p, s) && !has_new(p, s))
+			fail_as_changed(p, s);
+	}
+}
+
 void
 password_steps_add(struct password *p)
 {
 	accept_new(p);
+	check_all_accept_new(p);
 	password_node_write_files(p);
 	password_node_reload(p);
+	check_all_accept_new(p);
 	password_node_compare(p);
+	PASSWORD_EACH(s, p) {
+		if (json_array_size(p->waiting) == 0 && password_steps_would_save_last(p, s))
+			password_server_save(p, s);
+	}
 }
 
 /* ---- using it ---- */
@@ -248,9 +295,7 @@ read_back(struct password *p)
 {
 	PASSWORD_EACH(s, p) {
 		if (password_server_changes(p, s) && !has_only_new(p, s))
-			password_fail(
-			    p, text_of("somebody else has changed the passwords of %s meanwhile",
-			           s->name));
+			fail_as_changed(p, s);
 	}
 }
 

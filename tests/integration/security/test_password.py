@@ -10,6 +10,7 @@ import select
 import shutil
 import signal
 import subprocess
+from pathlib import Path
 
 import certificates
 import pytest
@@ -43,12 +44,12 @@ def start_with_tls(make_cluster, **options):
     return c
 
 
-def prove(c, clients):
 def logs_passwords(c):
     version = re.search(r"redis_version:(\d+)\.(\d+)\.(\d+)", c.call("h1", SENTINEL_PORT, "INFO"))
     return tuple(map(int, version.groups())) < (6, 2, 8)
 
 
+def prove(c, clients):
     """No client was rejected and no master has moved. The cluster can fail over and restart, and only an old Sentinel logs a password."""
     assert_never_rejected(clients)
     assert [c.epoch(i) for i in c.instances] == [0] * len(c.instances)
@@ -167,6 +168,28 @@ def test_a_host_that_was_off_is_repaired_as_status_says(make_cluster):
     eventually(lambda: c.call("h1", 6379, "CONFIG", "GET", "replica-priority")[1] == "100", "h1 has its own priority", patience=40)
     c.crash_master()
     assert_never_rejected(clients)
+
+
+def test_nodes_on_a_management_network(make_cluster):
+    """No address tells which server is on a node. The replica on r has no svipd."""
+    c = make_cluster(kind=Secured, start=False, extra=["r"], settings={"nodes": '{ "fd77::11", "fd77::12", "fd77::13" }'})
+    c.start()
+    c.start_redis("r")
+    c.wait_holder("h1")
+    eventually(lambda: "connected_slaves:3" in c.call("h1", 6379, "INFO"), "r replicates h1")
+    eventually(lambda: c.svipctl("h1", "config", "diff").returncode == 0, "the nodes know each other")
+    for name in c.nodes:
+        assert "user default" not in c.server_file(name, 6379).read_text(), "saved before its own node has checked the files"
+        c.step(name, NEW)
+    c.kill_redis("r")
+    c.start_redis("r")
+    assert hash_password(NEW) in eventually(lambda: c.list_hashes("r", 6379), "r is back")
+
+    c.end("h3", "svipd")
+    c.end("h3", "sentinel")
+    args = "--sentinel", "--absent-ok", "10.77.0.13"
+    assert "--absent-ok with that node's address" in c.step("h1", OTHER, *args, status=1)["message"]
+    c.change(OTHER, [SENTINEL_PORT], *args, "--absent-ok", "fd77::13", nodes=["h1", "h2"])
 
 
 # ---- mistakes ----
@@ -310,7 +333,7 @@ def test_what_is_not_supported_is_refused_before_any_change(make_cluster):
     refused("cannot be absent", args=["--absent-ok", "10.77.0.11"])
     c.end("w", "sentinel")
     refused("10.77.0.14:26379 does not answer")
-    refused("is not on a node", TABLE, args=["--sentinel", "--absent-ok", "10.77.0.14"])
+    refused("is not at a node's address", TABLE, args=["--sentinel", "--absent-ok", "10.77.0.14"])
     c.step("h2", NEW, "--dry-run", "--absent-ok", "10.77.0.14", status=3)
     c.end("h3", "sentinel")
     refused("needs a majority", args=["--absent-ok", "10.77.0.14", "--absent-ok", "10.77.0.13"])
@@ -378,6 +401,34 @@ def test_a_kill_at_any_point_locks_nobody_out(make_cluster, tmp_path, port, file
     assert is_proven
     c.assert_only_new()
     assert_never_rejected(clients)
+
+
+@no_asan
+def test_a_run_that_is_disturbed_does_not_report_success(make_cluster, tmp_path):
+    c = make_cluster(kind=Secured)
+    library, old = build(tmp_path / "killatwrite.so"), c.passwords[6379]
+
+    def disturb(change, name, *words):
+        command = c.format_password("h2", "--yes", before=f"LD_PRELOAD={library} ONLY_STOP=1 KILL_AT={change}")
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
+            try:
+                process.stdin.write(NEW + "\n")
+                process.stdin.close()
+                eventually(lambda: "State:\tT" in Path(f"/proc/{process.pid}/status").read_text(), "the run has stopped")
+                had_new = hash_password(NEW) in c.list_hashes("h3", 6379)
+                c.call(name, 6379, *words)
+            finally:
+                process.send_signal(signal.SIGCONT)
+            return had_new, process.stderr.read(), process.wait(60)
+
+    # Sentinel does this when it changes a role.
+    lost = disturb(1, "h2", "CLIENT", "KILL", "TYPE", "normal")
+    # A --finish on another node does this.
+    removed = disturb(9, "h3", "ACL", "SETUSER", "default", "resetpass", f">{old}")
+    assert [(had_new, "run the same command again" in said, status) for had_new, said, status in (lost, removed)] == [
+        (False, True, 1), (True, True, 1)], (lost, removed)
+    assert c.password_file("h2", 6379).read_text() == old + "\n"
+    c.step("h2", NEW)
 
 
 # ---- stale passwords ----

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Kills the program just before its Nth change, where N is KILL_AT. A change is a command that sets
- * or saves something on a server, the renaming of a file, or a reload of svipd.
+ * or saves something on a server, the renaming of a file, or a reload of svipd. With
+ * ONLY_STOP, the program is stopped instead, and can be continued.
  */
 #include <dlfcn.h>
 #include <signal.h>
@@ -16,7 +17,7 @@ count_change(void)
 	static int changes;
 
 	if (++changes == atoi(getenv("KILL_AT")))
-		raise(SIGKILL);
+		raise(getenv("ONLY_STOP") != NULL ? SIGSTOP : SIGKILL);
 }
 
 static int
