@@ -230,14 +230,14 @@ password_scope_may_be_node(const struct password *p, const char *host)
 {
 	const struct settings *set = p->set;
 
-	for (const struct svip_addr *node = set->node; node < set->node + set->n_nodes; node++) {
-		bool may_be_it = password_scope_is_absent(p, text_addr(node));
-
-		if (has_address(host, node, 1))
-			return true;
-		for (int k = 0; may_be_it && k < set->n_sentinels; k++)
-			may_be_it = !has_address(set->sentinel[k].name, set->node, set->n_nodes);
-		if (may_be_it)
+	if (has_address(host, set->node, set->n_nodes))
+		return true;
+	for (int k = 0; k < set->n_sentinels; k++) {
+		if (has_address(set->sentinel[k].name, set->node, set->n_nodes))
+			return false; /* so the nodes have no network of their own */
+	}
+	for (int n = 0; n < set->n_nodes; n++) {
+		if (password_scope_is_absent(p, text_addr(&set->node[n])))
 			return true;
 	}
 	return false;
