@@ -62,7 +62,8 @@ def test_every_command_in_the_source_is_in_the_documented_users():
     sent = {words for path in (REPO / "src").rglob("*.c")
             for words in re.findall(r'RCONN_WORDS\(\s*"([A-Z]+)"(?:,\s*"([A-Z-]+)")?', path.read_text())}
     assert len(sent) > 10
-    for command, sub in sent - {("AUTH", ""), ("SENTINEL", "")}:
+    # Only the user "default" asks ACL GETUSER, because an ACL user should not read the hashes of passwords.
+    for command, sub in sent - {("AUTH", ""), ("SENTINEL", ""), ("ACL", "GETUSER")}:
         allowed = sentinel if command in ("SENTINEL", "SUBSCRIBE") else redis
         assert allowed & {f"+{command}".lower(), f"+{command}|{sub}".lower()}, (command, sub)
 
