@@ -190,14 +190,18 @@ stop_server(struct restore *r)
 static const char *
 swap_files(struct restore *r)
 {
+	static char kept[TEXT_MAX];
 	const char *why = restore_files_swap(r);
 
-	r->backup_date = restore_files_date_snapshot(r);
-	if (why == NULL)
+	if (why == NULL) {
+		r->backup_date = restore_files_date_snapshot(r);
 		r->stage = SWAPPED;
-	else if (r->n_old > 0)
+		return NULL;
+	}
+	text_fit(kept, sizeof(kept), why);
+	if (restore_files_swap_back(r) != NULL)
 		r->stage = MIXED;
-	return why;
+	return kept;
 }
 
 static void

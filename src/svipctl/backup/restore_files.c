@@ -287,6 +287,7 @@ struct move {
 	const struct restore *restore;
 	int from, to; /* to is -1: they are deleted */
 	int count;
+	bool has_placed_copy;
 };
 
 static const char *
@@ -323,14 +324,15 @@ move_aof_parts(struct move *m)
 static const char *
 replace_file(struct move *m, const char *name)
 {
-	const char *why = NULL;
+	bool is_linked = linkat(m->from, name, m->to, name, 0) == 0;
+	const char *why = is_linked ? NULL : move_file(m, name);
 
-	if (linkat(m->from, name, m->to, name, 0) == 0)
-		m->count++;
-	else
-		why = move_file(m, name);
 	if (why == NULL && renameat(m->from, name_copy(m->restore), m->from, name) == -1)
 		why = explain_error(m->restore, name, "replaced");
+	if (why == NULL)
+		m->has_placed_copy = true;
+	if (is_linked && (why == NULL || unlinkat(m->to, name, 0) == -1))
+		m->count++;
 	return why;
 }
 
@@ -375,11 +377,15 @@ restore_files_swap(struct restore *r)
 		return local_resume_own_user(explain_error(r, r->old, "created"));
 	why = swap_files(&m);
 	r->n_old = m.count;
+	r->has_placed_copy = m.has_placed_copy;
 	close_old_directory(r, m.to);
 	return local_resume_own_user(why);
 }
 
-/* What Redis has made of the new file goes first, because it would mix with the old ones. */
+/*
+ * What Redis has made of the new file goes first, because it would mix with the old ones. A swap
+ * that has failed has left old files in their place, which must stay.
+ */
 static const char *
 swap_files_back(const struct restore *r, int old)
 {
@@ -387,9 +393,9 @@ swap_files_back(const struct restore *r, int old)
 	            back = { r, .from = old, .to = r->directory };
 	const char *why = NULL;
 
-	if (r->layout.has_aof)
+	if (r->layout.has_aof && r->stage == SWAPPED)
 		why = move_aof_parts(&new) ?: move_file(&new, name_manifest(r));
-	if (why == NULL && !exists(old, name_new_file(r)))
+	if (why == NULL && r->has_placed_copy && !exists(old, name_new_file(r)))
 		why = move_file(&new, name_new_file(r));
 	if (why != NULL || old == -1)
 		return why;

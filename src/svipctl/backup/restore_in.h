@@ -78,6 +78,7 @@ struct restore {
 	int directory;
 	char old[NAME_MAX + 1]; /* the directory for the old files, in Redis' own */
 	int n_old;
+	bool has_placed_copy;
 	long long room; /* the bytes that are free for the last snapshot of the old data */
 	int watch;      /* inotify, for reads of the new file */
 
@@ -128,7 +129,7 @@ struct timespec restore_files_date_snapshot(const struct restore *);
 bool restore_files_have_new_snapshot(const struct restore *, struct timespec old);
 /* Moves the old files away, and puts the copy in their place. Redis must be stopped. */
 const char *restore_files_swap(struct restore *);
-/* Undoes a swap that was complete. Redis must not have served clients since. */
+/* Undoes a swap, or the part that has succeeded. Redis must not have served clients since. */
 const char *restore_files_swap_back(struct restore *);
 /* Returns true if the new file has been read since the swap. */
 bool restore_files_were_read(const struct restore *);

@@ -199,6 +199,21 @@ def test_the_old_files_return_if_redis_cannot_load_the_backup(make_cluster, pers
 
 @pytest.mark.soak
 @pytest.mark.parametrize("persistence", ["snapshot", "aof"])
+def test_the_old_files_return_if_the_swap_fails_half_way(make_cluster, persistence):
+    c, h1, h2, h3 = with_backup(make_cluster, QUICK + PERSISTENCE[persistence], auto_failover="off")
+    # The copy vanishes, or the last file cannot be moved.
+    for obstacle in "rm restore-mymaster.part", "mount --bind dump.rdb dump.rdb":
+        change_unit(h1, f"ExecStopPost=+/bin/sh -c 'cd /var/lib/redis; {obstacle}'")
+        result = restore(h1, "backup.rdb", status=1)
+        assert "starting again with its old files" in result["state"] and result["old_files"] is None
+        for host in h1, h2, h3:
+            host.sh("svipctl wait-ready 90")
+        assert [len(found) for found in keys(c)] == [51] * 3 and "restore" not in list_files(h1)
+        h1.sh("test ! -e /var/lib/redis/appendonly.aof")
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("persistence", ["snapshot", "aof"])
 def test_what_it_advises_finishes_a_restore_that_was_interrupted(make_cluster, persistence):
     c, h1, h2, h3 = with_backup(make_cluster, QUICK + PERSISTENCE[persistence])
     call(c, "h2", "CONFIG", "SET", "masterauth", "outdated")  # No run can succeed yet.
