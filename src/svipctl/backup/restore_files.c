@@ -37,13 +37,6 @@ name_mark(const struct restore *r)
 	return text_of("restore-%s.paused", r->target.instance->name);
 }
 
-/* Redis 7.0 and later move a single append-only file into their directory: aofUpgradePrepare(). */
-static const char *
-name_new_file(const struct restore *r)
-{
-	return r->layout.has_aof ? r->layout.aof : r->layout.snapshot;
-}
-
 static const char *
 name_manifest(const struct restore *r)
 {
@@ -336,7 +329,10 @@ replace_file(struct move *m, const char *name)
 	return why;
 }
 
-/* Redis refuses to start while the manifest names a missing part, so the manifest goes last. */
+/*
+ * Redis 7.0 and later move a single append-only file into their directory: aofUpgradePrepare().
+ * Redis refuses to start while the manifest names a missing part, so the manifest goes last.
+ */
 static const char *
 swap_files(struct move *m)
 {
@@ -382,28 +378,38 @@ restore_files_swap(struct restore *r)
 	return local_resume_own_user(why);
 }
 
+/* The old file replaces what has its name. If there is none, a new file is deleted. */
+static const char *
+put_back(struct move *back, const char *name, bool may_be_new)
+{
+	struct move new = { back->restore, .from = back->to, .to = -1 };
+
+	if (exists(back->from, name))
+		return move_file(back, name);
+	return may_be_new ? move_file(&new, name) : NULL;
+}
+
 /*
- * What Redis has made of the new file goes first, because it would mix with the old ones. A swap
- * that has failed has left old files in their place, which must stay.
+ * What Redis has made of the new file goes first, because it would mix with the old ones. A
+ * manifest without its parts then keeps Redis from starting empty. A swap that has failed has left
+ * old files in their place, which must stay.
  */
 static const char *
 swap_files_back(const struct restore *r, int old)
 {
 	struct move new = { r, .from = r->directory, .to = -1 },
 	            back = { r, .from = old, .to = r->directory };
-	const char *why = NULL;
+	bool was_complete = r->stage == SWAPPED;
+	const char *why;
 
-	if (r->layout.has_aof && r->stage == SWAPPED)
-		why = move_aof_parts(&new) ?: move_file(&new, name_manifest(r));
-	if (why == NULL && r->has_placed_copy && !exists(old, name_new_file(r)))
-		why = move_file(&new, name_new_file(r));
+	if (!r->layout.has_aof)
+		return put_back(&back, r->layout.snapshot, r->has_placed_copy);
+	why = was_complete ? move_aof_parts(&new) : NULL;
+	why = why ?: put_back(&back, name_manifest(r), was_complete);
+	why = why ?: put_back(&back, r->layout.aof, r->has_placed_copy);
 	if (why != NULL || old == -1)
 		return why;
-	if (r->layout.has_aof) {
-		why = move_file(&back, name_manifest(r)) ?: move_aof_parts(&back);
-		why = why ?: move_file(&back, r->layout.aof);
-	}
-	return why ?: move_file(&back, r->layout.snapshot);
+	return move_aof_parts(&back) ?: move_file(&back, r->layout.snapshot);
 }
 
 const char *

@@ -6,6 +6,7 @@ import pty
 import shutil
 import subprocess
 
+import preload
 import pytest
 from automatic import call
 from cluster import SENTINEL_PORT, Instance
@@ -182,13 +183,17 @@ def test_nothing_changes_before_all_checks_have_passed_and_the_operator_agrees(m
     assert len(keys(c, ["h2"])[0]) == 51
 
 
+def write_unloadable_backup(host):
+    """The checker does not notice a key that is there twice."""
+    sound = host.path("/root/backup.rdb").read_bytes()
+    host.path("/root/twice.rdb").write_bytes(sound[:-9] + b"\0\3old\1x\xff" + bytes(8))
+
+
 @pytest.mark.soak
 @pytest.mark.parametrize("persistence", PERSISTENCE)
 def test_the_old_files_return_if_redis_cannot_load_the_backup(make_cluster, persistence):
-    """The checker does not notice a key that is there twice."""
     c, h1, h2, h3 = with_backup(make_cluster, QUICK + PERSISTENCE[persistence])
-    sound = h1.path("/root/backup.rdb").read_bytes()
-    h1.path("/root/twice.rdb").write_bytes(sound[:-9] + b"\0\3old\1x\xff" + bytes(8))
+    write_unloadable_backup(h1)
     result = restore(h1, "twice.rdb", status=1)
     assert "has ended instead of loading" in result["message"]
     assert "starting again with its old files" in result["state"] and auto_failover(c) == "on"
@@ -243,6 +248,25 @@ def test_what_it_advises_finishes_a_restore_that_was_interrupted(make_cluster, p
     h1.sh("svipctl wait-ready 300; svipctl auto-failover resume")
     assert_restored(c)
     h1.sh("grep -rq newer49 /var/lib/redis/before-restore-*; ! ls /var/lib/redis/restore-*")
+
+
+@pytest.mark.soak
+def test_no_kill_while_files_are_moved_lets_redis_start_empty(make_cluster):
+    """Redis cannot load the backup, so the files are also moved back. An empty master would erase its replicas."""
+    c, h1, h2, h3 = with_backup(make_cluster, QUICK + "appendonly yes\n", auto_failover="off")
+    set_timeout(c, 600000)
+    write_unloadable_backup(h1)
+    preload.build(h1.path("/root/killatrename.so"))
+    h1.sh("systemctl stop redis-server; cp -a /var/lib/redis good")
+    for rename in range(1, 30):
+        h1.sh("rm -r /var/lib/redis/*; cp -a good/. /var/lib/redis")
+        said = h1.sh(f"KILL_AT_RENAME={rename} LD_PRELOAD=/root/killatrename.so svipctl restore --yes twice.rdb || echo exit $?")
+        has_started = "started" in h1.sh("systemctl reset-failed redis-server; ! systemctl start redis-server || echo started")
+        assert not has_started or len(keys(c, ["h1"])[0]) == 51, f"killed before rename {rename}"
+        h1.sh("systemctl stop redis-server")
+        if "exit 137" not in said:
+            break
+    assert rename > 2 and has_started and "has ended instead of loading" in said
 
 
 @pytest.mark.soak
