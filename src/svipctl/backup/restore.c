@@ -250,10 +250,11 @@ check_dependents(const struct restore *r)
 	return all_run ? NULL : "not all units that depend on Redis run again";
 }
 
+/* Redis refuses writes after a failed save, so the copy must not take the room for that save. */
 static const char *
 run_steps(struct restore *r)
 {
-	const char *why = check_again(r) ?: restore_files_copy(r) ?: restore_save_rehearse(r);
+	const char *why = restore_save_rehearse(r) ?: check_again(r) ?: restore_files_copy(r);
 
 	why = why ?: restore_dependents_prepare(r) ?: check_again(r);
 	why = why ?: check_interrupts() ?: begin_pause(r) ?: restore_save_prepare_stop(r);

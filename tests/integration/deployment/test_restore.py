@@ -437,6 +437,20 @@ def test_the_plan_tells_of_an_unknown_save_and_of_evictions_and_a_disk_that_suff
 
 
 @pytest.mark.soak
+def test_a_disk_that_turns_out_too_small_does_not_make_redis_refuse_writes(make_cluster):
+    """The data has grown since Redis last saved it. Its snapshot fits, but not beside the copy of the backup."""
+    c, h1, h2, h3 = with_backup(make_cluster, QUICK + "rdbcompression no\n")
+    h1.sh("svipctl auto-failover pause; systemctl stop redis-server; mount -t tmpfs -o size=20m,uid=redis none /var/lib/redis;"
+          "systemctl start redis-server; svipctl wait-ready 90; svipctl auto-failover resume")
+    call(c, "h1", "SETRANGE", "large", 8_000_000, "x")
+    h1.sh("svipctl backup large.rdb")
+    call(c, "h1", "SETRANGE", "large", 15_000_000, "x")
+    result = restore(h1, "large.rdb", status=1)
+    assert call(c, "h1", "SET", "later", "1") == "OK"
+    assert "make room" in result["message"] and result["state"] == "No data was changed."
+
+
+@pytest.mark.soak
 def test_valkey_refuses_the_file_of_a_newer_redis_until_the_advice_is_followed(make_cluster):
     c, h1, h2, h3 = with_backup(make_cluster, kind=ValkeyHost)
     h1.path("/root/foreign.rdb").write_bytes(b"REDIS0012\xfe\0\0\3old\1x\xff" + bytes(8))
