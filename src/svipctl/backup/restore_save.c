@@ -14,12 +14,9 @@
 
 /* A save point that is never reached. It only makes Redis save when it stops. */
 #define SAVE_AT_STOP "2000000000 2000000000"
-/* A save point that is reached within a second or two. */
-#define SAVE_AT_ONCE "1 0"
 
 enum {
 	CHILD_LIMIT_MS = 600000,
-	SAVE_POINT_MS = 3000,
 	LARGE_BYTES = 64 * MB, /* A sound machine saves less than this within about a second. */
 };
 
@@ -164,33 +161,6 @@ restore_save_is_due(const struct restore *r)
 	       !restore_files_have_new_snapshot(r, r->backup_date);
 }
 
-static bool
-is_saving(const struct restore *r)
-{
-	struct target_info info = target_read_info(&r->target, &r->target.instance->redis);
-	bool saves = server_info_is(info.reply, "rdb_bgsave_in_progress", "1");
-
-	freeReplyObject(info.reply);
-	return saves;
-}
-
-/* The recommended user for svipd may change settings, but may not send BGSAVE. */
-static bool
-save_by_save_point(const struct restore *r)
-{
-	svip_ms deadline = clock_ms() + SAVE_POINT_MS;
-	char points[TEXT_MAX];
-
-	text_fit(points, sizeof(points), target_get_setting(&r->target, "save", ""));
-	if (points[0] == '\0' ||
-	    target_send_command(&r->target, "CONFIG SET save %s", SAVE_AT_ONCE) != NULL)
-		return false;
-	while (restore_save_is_due(r) && !is_saving(r) && clock_ms() < deadline)
-		(void)progress_wait();
-	(void)target_send_command(&r->target, "CONFIG SET save %s", points);
-	return true;
-}
-
 const char *
 restore_save_request(struct restore *r, const redisReply *info)
 {
@@ -205,7 +175,7 @@ restore_save_request(struct restore *r, const redisReply *info)
 	why = target_send_command(&r->target, "BGSAVE");
 	if (why != NULL &&
 	    (strstr(why, "NOPERM") != NULL || strstr(why, "unknown command") != NULL))
-		r->save = save_by_save_point(r) ? SAVE_ASKED : SAVE_REFUSED;
+		r->save = SAVE_REFUSED;
 	else if (why == NULL)
 		r->save = SAVE_ASKED;
 	return NULL;

@@ -466,9 +466,14 @@ def test_a_host_that_was_off_does_not_undo_the_restore_after_a_power_cut(make_cl
     c, *hosts = with_backup(make_cluster, f"{QUICK}{redis}user default on >{REDIS_PASSWORD} ~* &* +@all {rule}\n")
     h1, h2, h3 = hosts
     h3.sh(f"until redis-cli -a {REDIS_PASSWORD} EXISTS newer49 | grep -qx 1; do sleep 0.1; done; redis-cli -a {REDIS_PASSWORD} SAVE")
-    points = call(c, "h1", "CONFIG", "GET", "save")
     h3.switch_off()
-    assert restore(h1, "backup.rdb")["warnings"] == [] and call(c, "h1", "CONFIG", "GET", "save") == points
+    warnings = restore(h1, "backup.rdb")["warnings"]
+    assert "config|set" not in call(c, "h1", "INFO", "commandstats"), "a kill would have left that setting behind"
+    assert len(warnings) == (rule == "-bgsave")
+    for warning in warnings:
+        call(c, "h1", "ACL", "SETUSER", "default", "+bgsave")
+        follow(h1, warning.removesuffix("."), "redis-cli")
+        eventually(lambda: "rdb_bgsave_in_progress:0" in call(c, "h1", "INFO"), "Redis has saved")
     for host in h2, h1:
         host.switch_off()
     for host in reversed(hosts):
