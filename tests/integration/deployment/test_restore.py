@@ -207,8 +207,8 @@ def test_the_old_files_return_if_redis_cannot_load_the_backup(make_cluster, pers
 def test_the_old_files_return_if_the_swap_fails_half_way(make_cluster, persistence):
     c, h1, h2, h3 = with_backup(make_cluster, QUICK + PERSISTENCE[persistence], auto_failover="off")
     # The copy vanishes, or the last file cannot be moved.
-    for obstacle in "rm restore-mymaster.part", "mount --bind dump.rdb dump.rdb":
-        change_unit(h1, f"ExecStopPost=+/bin/sh -c 'cd /var/lib/redis; {obstacle}'")
+    for obstacle in "rm /var/lib/redis/restore-mymaster.part", "mount --bind /var/lib/redis/dump.rdb /var/lib/redis/dump.rdb":
+        change_unit(h1, f"ExecStopPost=+/usr/bin/nsenter -t 1 -m {obstacle}")
         result = restore(h1, "backup.rdb", status=1)
         assert "starting again with its old files" in result["state"] and result["old_files"] is None
         for host in h1, h2, h3:
@@ -463,12 +463,14 @@ def test_valkey_refuses_the_file_of_a_newer_redis_until_the_advice_is_followed(m
 @pytest.mark.parametrize("redis, rule", [("", "+bgsave"), ("", "-bgsave"), ("appendonly yes\n", "+bgsave")],
                          ids=["snapshot", "without BGSAVE", "append-only file"])
 def test_a_host_that_was_off_does_not_undo_the_restore_after_a_power_cut(make_cluster, redis, rule):
-    c, *hosts = with_backup(make_cluster, f"{QUICK}{redis}user default on >{REDIS_PASSWORD} ~* &* +@all {rule}\n")
+    log_all = "slowlog-log-slower-than 0\nslowlog-max-len 100000\n"
+    c, *hosts = with_backup(make_cluster, f"{QUICK}{log_all}{redis}user default on >{REDIS_PASSWORD} ~* &* +@all {rule}\n")
     h1, h2, h3 = hosts
     h3.sh(f"until redis-cli -a {REDIS_PASSWORD} EXISTS newer49 | grep -qx 1; do sleep 0.1; done; redis-cli -a {REDIS_PASSWORD} SAVE")
     h3.switch_off()
     warnings = restore(h1, "backup.rdb")["warnings"]
-    assert "config|set" not in call(c, "h1", "INFO", "commandstats"), "a kill would have left that setting behind"
+    commands = [entry[3][:3] for entry in call(c, "h1", "SLOWLOG", "GET", "100000")]
+    assert ["CONFIG", "SET", "save"] not in commands, "a kill would have left that setting behind"
     assert len(warnings) == (rule == "-bgsave")
     for warning in warnings:
         call(c, "h1", "ACL", "SETUSER", "default", "+bgsave")
