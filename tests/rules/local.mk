@@ -20,6 +20,7 @@ TESTS += %D%/rules
 	%D%/test_handover_leader.c \
 	%D%/test_handover_plan.c \
 	%D%/test_handover_request.c \
+	%D%/test_master_view.c \
 	%D%/test_max_loss.c \
 	%D%/test_plan.c \
 	%D%/test_protect.c \
