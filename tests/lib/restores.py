@@ -46,10 +46,11 @@ def list_files(host):
     return host.sh("find /var/lib/redis -printf '%p %i\\n' | sort")
 
 
-def refusal(host, *args):
-    """Returns the message of a failure that must have changed nothing."""
+def refusal(host, *args, after_timed_save=False):
+    """Returns the message of a failure that must have changed nothing. The save that the command times renews the snapshot."""
     def look():
-        return list_files(host), host.sh("systemctl show -p MainPID 'redis-server*'")
+        files = [line for line in list_files(host).splitlines() if not (after_timed_save and "/redis/dump.rdb " in line)]
+        return files, host.sh("systemctl show -p MainPID 'redis-server*'")
     before = look()
     result = restore(host, *args, status=1)
     assert look() == before and not result["paused"] and result["state"] == "No data was changed."

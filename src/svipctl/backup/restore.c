@@ -254,9 +254,9 @@ check_dependents(const struct restore *r)
 static const char *
 run_steps(struct restore *r)
 {
-	const char *why = restore_save_rehearse(r) ?: check_again(r) ?: restore_files_copy(r);
+	const char *why = check_again(r) ?: restore_save_rehearse(r) ?: check_again(r);
 
-	why = why ?: restore_dependents_prepare(r) ?: check_again(r);
+	why = why ?: restore_files_copy(r) ?: restore_dependents_prepare(r) ?: check_again(r);
 	why = why ?: check_interrupts() ?: begin_pause(r) ?: restore_save_prepare_stop(r);
 	why = why ?: stop_server(r) ?: swap_files(r);
 	why = why ?: load_backup(r) ?: restore_proof_await_replicas(r);

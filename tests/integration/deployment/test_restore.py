@@ -124,7 +124,7 @@ def test_only_the_operator_forces_the_pause_while_the_replicas_of_another_master
     eventually(lambda: c.peer("h1", "h3")["state"] == "silent", "h1 misses h3", patience=60)
     eventually(lambda: "--force" in h1.sh("! svipctl auto-failover pause || svipctl auto-failover resume"),
                "a plain pause is refused", patience=60, every=1)
-    assert "svipctl auto-failover pause --force" in refusal(h1, "mymaster", "backup.rdb")
+    assert "svipctl auto-failover pause --force" in refusal(h1, "mymaster", "backup.rdb", after_timed_save=True)
     h1.sh("svipctl auto-failover pause --force")
     assert restore(h1, "mymaster", "backup.rdb")["restored"] and auto_failover(c) == "paused"
 
