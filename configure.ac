@@ -1,7 +1,7 @@
 dnl SPDX-License-Identifier: BSD-2-Clause
 dnl The version stands here and nowhere else.
 AC_PREREQ([2.69])
-AC_INIT([svipd], [2.2.0])
+AC_INIT([svipd], [2.3.0])
 AC_CONFIG_SRCDIR([include/svip/core.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_MACRO_DIRS([build-aux])
