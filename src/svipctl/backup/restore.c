@@ -184,6 +184,8 @@ stop_server(struct restore *r)
 		return text_of(
 		    "%s has stopped without saving its data: see «journalctl -u %s». If the unit has killed it, run this on every host before another restore: %s",
 		    r->target.name, text_shell(r->unit), restore_stop_advise_unit(r));
+	if (r->has_data && restore_cluster_predict_move(r) == MOVE_RUNNING)
+		return "Sentinel has begun to replace the master during its stop";
 	return restore_cluster_has_moved(r) ? RESTORE_REPLACED : NULL;
 }
 
@@ -271,6 +273,19 @@ run_steps(struct restore *r)
 }
 
 /*
+ * Sentinel does not end a failover because the master returns. That master would accept writes
+ * until the VIP moves, and lose them. But a start may still prevent a failover that is only near,
+ * and that is the smaller risk if a replica lacks writes.
+ */
+static bool
+must_await_move(struct restore *r)
+{
+	enum restore_move move = restore_cluster_predict_move(r);
+
+	return move == MOVE_RUNNING || (move == MOVE_NEAR && restore_proof_are_replicas_current(r));
+}
+
+/*
  * A master that starts without its latest writes would take them from its replicas, too, and svipd
  * may not be allowed to prevent that. So it starts only when it has been replaced.
  */
@@ -282,6 +297,10 @@ start_with_old_files(struct restore *r)
 		    "Redis has not saved its data, so a replica must take over before it starts again");
 		if (!restore_cluster_await_move(r))
 			return;
+	} else if (!restore_cluster_has_moved(r) && must_await_move(r)) {
+		progress_say(r->target.given, "waiting:  ",
+		    "Sentinel may be replacing the master, so Redis starts again only after that");
+		(void)restore_cluster_await_move(r);
 	}
 	if (restore_stop_start_again(r) == NULL)
 		r->stage = RESTARTED;

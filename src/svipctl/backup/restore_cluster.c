@@ -6,6 +6,8 @@
 #include "restore_in.h"
 
 #include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
 
 #include "os/clock.h"
 #include "svipctl/client.h"
@@ -15,6 +17,7 @@
 enum {
 	SPARE_MS = 30000,    /* beyond twice the time of a restart, in an ample timeout */
 	FAILOVER_MS = 60000, /* for Sentinel to fail over, once its timeout has passed */
+	NEAR_MS = 2500,      /* for Redis to start, and for Sentinel to notice a change */
 };
 
 const char *
@@ -23,6 +26,17 @@ restore_cluster_refuse_host(const struct restore *r, const char *master)
 	return text_of(
 	    "the master of %s is %s: copy the file to that host, and run this command there",
 	    r->target.instance->name, markup_escape(master));
+}
+
+/* Sentinel's timeout begins at the last valid answer to a PING, or up to a second later. */
+static enum restore_move
+predict_move(const redisReply *master, svip_ms timeout_ms)
+{
+	svip_ms silent_ms = atoll(conn_field(master, "last-ok-ping-reply"));
+
+	if (strstr(conn_field(master, "flags"), "failover_in_progress") != NULL)
+		return MOVE_RUNNING;
+	return llabs(silent_ms - timeout_ms) < NEAR_MS ? MOVE_NEAR : MOVE_NOT_NEAR;
 }
 
 static void
@@ -39,6 +53,7 @@ read_timeout(struct restore *r, const struct svip_host *sentinel)
 		bool is_first = r->timeout_ms == 0;
 
 		r->timeout_ms = is_first ? timeout_ms : min_ms(timeout_ms, r->timeout_ms);
+		r->move = MAX(predict_move(master, timeout_ms), r->move);
 		r->is_alone =
 		    (is_first || r->is_alone) && atoi(conn_field(master, "num-slaves")) == 0;
 	}
@@ -54,6 +69,7 @@ read_timeouts(struct restore *r, const json_t *status)
 	size_t i;
 
 	r->timeout_ms = 0;
+	r->move = MOVE_NOT_NEAR;
 	r->is_alone = false;
 	json_array_foreach(json_object_get(status, "sentinels"), i, sentinel) {
 		struct svip_host host;
@@ -118,6 +134,16 @@ restore_cluster_has_moved(struct restore *r)
 	return r->new_master[0] != '\0';
 }
 
+enum restore_move
+restore_cluster_predict_move(struct restore *r)
+{
+	json_t *status = target_ask_svipd(&r->target, "status");
+
+	read_timeouts(r, status);
+	json_decref(status);
+	return r->move;
+}
+
 bool
 restore_cluster_await_move(struct restore *r)
 {
@@ -127,6 +153,8 @@ restore_cluster_await_move(struct restore *r)
 	while (!restore_cluster_has_moved(r)) {
 		if (clock_ms() >= deadline || progress_wait() > interrupts)
 			return false;
+		if (r->stage != UNSAVED && restore_cluster_predict_move(r) == MOVE_NOT_NEAR)
+			return restore_cluster_has_moved(r);
 	}
 	return true;
 }

@@ -46,6 +46,13 @@ enum restore_stage {
 	RESTORED,
 };
 
+/* How close the Sentinels are to replacing a Redis that is stopped. */
+enum restore_move {
+	MOVE_NOT_NEAR,
+	MOVE_NEAR, /* their timeout is about to pass, or has only just passed */
+	MOVE_RUNNING,
+};
+
 struct restore {
 	struct target target;
 	int file; /* the backup */
@@ -91,6 +98,7 @@ struct restore {
 	bool is_paused;
 	svip_ms timeout_ms; /* the shortest down-after-milliseconds; 0: unknown */
 	bool is_alone;      /* the Sentinels know no replica, and so cannot fail over */
+	enum restore_move move;
 
 	/* restore_proof.c: each replica by its address, with `copied` and other facts */
 	json_t *replicas;
@@ -110,7 +118,12 @@ const char *restore_cluster_check(struct restore *);
 const char *restore_cluster_advise_timeout(const struct restore *, svip_ms restart_ms);
 /* Returns true if the Sentinels name another master, and then sets `new_master`. */
 bool restore_cluster_has_moved(struct restore *);
-/* Waits for that for as long as Sentinel may need, or until a further interrupt. */
+/* Asks the Sentinels anew. */
+enum restore_move restore_cluster_predict_move(struct restore *);
+/*
+ * Waits for the move for as long as Sentinel may need, or until a further interrupt. If Redis has
+ * saved its data, it waits only while a failover is near or running.
+ */
 bool restore_cluster_await_move(struct restore *);
 /* Updates `is_paused`, because somebody else may have ended the pause. */
 void restore_cluster_read_pause(struct restore *);
@@ -200,6 +213,8 @@ enum restore_load { LOAD_DONE, LOAD_FAILED, LOAD_UNKNOWN };
 
 /* Waits until Redis has loaded the new file. LOAD_FAILED: it has ended before it has served. */
 enum restore_load restore_proof_await_load(struct restore *, const char **why);
+/* Returns true if Redis had replicas before its stop, and all have what it had accepted by then. */
+bool restore_proof_are_replicas_current(const struct restore *);
 /* Waits until the Sentinels confirm this master, and the running replicas have copied it. */
 const char *restore_proof_await_replicas(struct restore *);
 

@@ -173,6 +173,25 @@ was_connected(const struct restore *r, const struct svip_host *host)
 	return false;
 }
 
+bool
+restore_proof_are_replicas_current(const struct restore *r)
+{
+	struct replication_info before;
+	bool are_current;
+
+	(void)replication_reply_info(r->before, &before);
+	are_current = before.n > 0 && before.n <= REPLICATION_MAX;
+	for (int i = 0; are_current && i < before.n; i++) {
+		struct target_info info = target_read_info(&r->target, &before.replica[i].host);
+
+		are_current =
+		    before.replica[i].online &&
+		    server_info_number(info.reply, "slave_repl_offset") >= (long long)before.offset;
+		freeReplyObject(info.reply);
+	}
+	return are_current;
+}
+
 /* A replica without a link does not show whose it is. One with a link has its master's id. */
 static bool
 may_be_own_replica(const struct restore *r, const redisReply *info)

@@ -202,6 +202,61 @@ def test_the_old_files_return_if_redis_cannot_load_the_backup(make_cluster, pers
     assert [len(found) for found in keys(c)] == [51] * 3 and "restore" not in list_files(h1)
 
 
+def ask_sentinels(c, *command):
+    return [call_sentinel(c, name, *command) for name in c.nodes]
+
+
+def call_sentinel(c, name, *command):
+    with c.redis(name, SENTINEL_PORT) as sentinel:
+        return sentinel.call("SENTINEL", *command)
+
+
+def find_chosen_replica(c):
+    """Returns the node whose Redis the leading Sentinel is promoting, or None."""
+    replicas = [dict(zip(fields[::2], fields[1::2])) for known in ask_sentinels(c, "REPLICAS", "mymaster") for fields in known]
+    chosen = [replica["ip"] for replica in replicas if "promoted" in replica["flags"]]
+    return next((name for name in c.nodes if c.address(name) in chosen), None)
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("slow_step", ["ExecStopPost", "ExecStartPre"])
+def test_redis_does_not_return_while_sentinel_promotes_a_replica(make_cluster, slow_step):
+    c, h1, h2, h3 = with_backup(make_cluster, **{"auto-failover": '"off"'})
+    write_unloadable_backup(h1)
+    set_timeout(c, 3000)
+    ask_sentinels(c, "SET", "mymaster", "rename-command", "SLAVEOF", "ECHO")  # The promotion waits for this test.
+    change_unit(h1, f"{slow_step}=+/bin/sh -c 'until [ -e /root/go ]; do sleep 0.2; done'")
+    process = begin_restore(h1, "--yes", "twice.rdb")
+    chosen = eventually(lambda: find_chosen_replica(c), "Sentinel chooses a replica", patience=60)
+    h1.sh("touch go")
+    await_line(process, "Sentinel may be replacing the master")
+    assert h1.sh("systemctl show -P MainPID redis-server").strip() == "0"
+    ask_sentinels(c, "SET", "mymaster", "rename-command", "SLAVEOF", "SLAVEOF")
+    call(c, chosen, "REPLICAOF", "NO", "ONE")
+    said = finish(process, 1)
+    assert "starting again with its old files" in said and f"The master is {c.address(chosen)}:6379 now" in said
+    assert served(c, "newer49") == chosen
+    eventually(lambda: "role:slave" in h1.sh(f"redis-cli -a {REDIS_PASSWORD} INFO || :"), "Redis runs again", patience=60)
+
+
+@pytest.mark.soak
+@pytest.mark.parametrize("are_current", [True, False], ids=["current", "behind"])
+def test_redis_waits_for_a_near_failover_only_if_the_replicas_have_its_writes(make_cluster, are_current):
+    c, h1, h2, h3 = with_backup(make_cluster, QUICK + "shutdown-timeout 0\n", **{"auto-failover": '"off"'})
+    write_unloadable_backup(h1)
+    for name in "h2", "h3":  # No failover can succeed, so the wait must also end by itself.
+        call(c, name, "CONFIG", "SET", "replica-priority", "0")
+    eventually(lambda: all("slave-priority', '0'" in str(fields) for known in ask_sentinels(c, "REPLICAS", "mymaster") for fields in known),
+               "the Sentinels know the priorities")
+    if not are_current:
+        call(c, "h3", "CLIENT", "PAUSE", 60000, "WRITE")
+    call(c, "h1", "SET", "last", "1")
+    set_timeout(c, 2000)
+    said = finish(begin_restore(h1, "--yes", "twice.rdb"), 1)
+    assert ("Sentinel may be replacing the master" in said) == are_current and "starting again with its old files" in said
+    assert served(c, "last") == "h1"
+
+
 @pytest.mark.soak
 @pytest.mark.parametrize("persistence", ["snapshot", "aof"])
 def test_the_old_files_return_if_the_swap_fails_half_way(make_cluster, persistence):
@@ -398,9 +453,7 @@ def test_a_stopped_cluster_is_restored_although_a_host_comes_late(make_cluster, 
 
 
 def set_timeout(c, milliseconds):
-    for name in c.nodes:
-        with c.redis(name, SENTINEL_PORT) as sentinel:
-            sentinel.call("SENTINEL", "SET", "mymaster", "down-after-milliseconds", milliseconds)
+    ask_sentinels(c, "SET", "mymaster", "down-after-milliseconds", milliseconds)
 
 
 @pytest.mark.soak
