@@ -325,6 +325,8 @@ clean_up(struct restore *r)
 		start_with_old_files(r);
 	if (r->stage == RESTARTED || r->stage == SWAPPED || r->stage == LOADED)
 		restore_dependents_start(r, r->stage == LOADED);
+	else if (r->stage != RESTORED)
+		restore_dependents_examine(r);
 }
 
 /* ---- the command ---- */

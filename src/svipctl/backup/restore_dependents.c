@@ -133,6 +133,22 @@ read_state(const char *name)
 	return state;
 }
 
+static bool
+is_running(const char *state)
+{
+	return strcmp(state, "active") == 0 || strcmp(state, "reloading") == 0;
+}
+
+void
+restore_dependents_examine(struct restore *r)
+{
+	const char *name;
+	json_t *unit;
+
+	json_object_foreach(r->dependents, name, unit)
+		json_object_set_new(unit, "stopped", json_boolean(!is_running(read_state(name))));
+}
+
 void
 restore_dependents_start(struct restore *r, bool only_failed)
 {
@@ -141,7 +157,7 @@ restore_dependents_start(struct restore *r, bool only_failed)
 
 	json_object_foreach(r->dependents, name, unit) {
 		const char *state = read_state(name);
-		bool runs = strcmp(state, "active") == 0 || strcmp(state, "reloading") == 0;
+		bool runs = is_running(state);
 
 		if (!runs && !(only_failed && strcmp(state, "inactive") == 0)) {
 			(void)units_control("reset-failed", name);

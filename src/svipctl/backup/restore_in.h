@@ -175,6 +175,8 @@ void restore_dependents_finish(const struct restore *);
  * cleanly, which the operator may have wanted.
  */
 void restore_dependents_start(struct restore *, bool only_failed);
+/* Only notes which of them do not run. */
+void restore_dependents_examine(struct restore *);
 /* Returns an array with the names of those that it has "restarted", or has left "stopped". */
 json_t *restore_dependents_list(const struct restore *, const char *fate);
 

@@ -3,7 +3,7 @@
 
 import pytest
 from automatic import call
-from restores import QUICK, assert_restored, begin_restore, change_unit, finish, follow, refusal, restore, with_backup
+from restores import QUICK, assert_restored, await_line, begin_restore, change_unit, finish, follow, refusal, restore, with_backup
 from servers import REDIS_PASSWORD, needs_systemd, write
 
 pytestmark = [pytest.mark.soak, pytest.mark.root, needs_systemd]
@@ -71,3 +71,16 @@ def test_units_that_depend_on_redis_run_afterwards_and_do_not_start_it_early(mak
     result = restore(h1, "backup.rdb", status=1)
     assert "bound.service" in result["stopped_units"] and "bound.service" in result["state"]
     assert result["restored"] and not result["paused"]
+
+
+def test_a_unit_that_has_stopped_with_redis_is_named_if_redis_stays_stopped(make_cluster):
+    c, h1, h2, h3 = with_backup(make_cluster)
+    write(h1.path("/etc/systemd/system/bound.service"), "[Unit]\nBindsTo=redis-server.service\n[Service]\nExecStart=/bin/sleep infinity\n")
+    write(h1.path("/etc/stop-redis"), "#!/bin/sh\nkill -KILL $MAINPID\n", mode=0o755)
+    change_unit(h1, "ExecStop=/bin/sh /etc/stop-redis")
+    h1.sh("systemctl start bound; svipctl auto-failover pause")
+    process = begin_restore(h1, "--yes", "backup.rdb")
+    await_line(process, "a replica must take over")
+    h1.sh("kill -TERM $(cat pid)")
+    said = finish(process, 1)
+    assert "redis-server.service is stopped" in said and "do not run now: bound.service" in said
