@@ -239,6 +239,14 @@ def test_redis_does_not_return_while_sentinel_promotes_a_replica(make_cluster, s
     eventually(lambda: "role:slave" in h1.sh(f"redis-cli -a {REDIS_PASSWORD} INFO || :"), "Redis runs again", patience=60)
 
 
+def keep_timeout_near(c):
+    """Moves each Sentinel's timeout to 2 s from now, however long the master has been silent."""
+    for name in c.nodes:
+        fields = call_sentinel(c, name, "MASTER", "mymaster")
+        silent_ms = int(fields[fields.index("last-ok-ping-reply") + 1])
+        call_sentinel(c, name, "SET", "mymaster", "down-after-milliseconds", silent_ms + 2000)
+
+
 @pytest.mark.soak
 @pytest.mark.parametrize("are_current", [True, False], ids=["current", "behind"])
 def test_redis_waits_for_a_near_failover_only_if_the_replicas_have_its_writes(make_cluster, are_current):
@@ -251,9 +259,18 @@ def test_redis_waits_for_a_near_failover_only_if_the_replicas_have_its_writes(ma
     if not are_current:
         call(c, "h3", "CLIENT", "PAUSE", 60000, "WRITE")
     call(c, "h1", "SET", "last", "1")
-    set_timeout(c, 2000)
-    said = finish(begin_restore(h1, "--yes", "twice.rdb"), 1)
-    assert ("Sentinel may be replacing the master" in said) == are_current and "starting again with its old files" in said
+    h1.sh("touch said")
+    process = begin_restore(h1, "--yes", "twice.rdb", ">said")
+
+    def is_waiting():
+        return "Sentinel may be replacing the master" in h1.path("/root/said").read_text()
+
+    def has_decided():
+        keep_timeout_near(c)
+        return is_waiting() or process.poll() is not None
+
+    eventually(has_decided, "the command waits or ends", patience=120, every=0.2)
+    assert "starting again with its old files" in finish(process, 1) and is_waiting() == are_current
     assert served(c, "last") == "h1"
 
 
