@@ -62,6 +62,9 @@ def measure_seconds(c: Protected, host: DefaultUserHost, commands: str) -> float
     host.sh("sync -f /var/lib/redis", timeout=PATIENCE)
     began = now()
     host.sh(f"REDISCLI_AUTH={REDIS_PASSWORD} sh -ec {shlex.quote(commands)}", timeout=PATIENCE)
+    # On the master, wait-ready needs only one replica, but a restore is finished when all have loaded the data.
+    eventually(lambda: all("master_link_status:down" not in info for info in ask_all(c, "INFO", "replication")),
+               "all replicas have the data", patience=PATIENCE, every=0.1)
     return now() - began
 
 
