@@ -224,6 +224,7 @@ def test_a_configuration_is_generated_by_tls(secured):
     assert 'vip "mymaster"' not in text and "its certificate was not issued by the CA in --cacert" in text, text
 
 
+@pytest.mark.ci
 def test_steering_works_if_the_certificate_names_the_user(make_cluster):
     """`default` is off, so a question about its permissions would deny everything."""
     if server_version() < (8, 6):
