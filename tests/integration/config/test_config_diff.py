@@ -215,9 +215,13 @@ def test_a_flood_of_connections_and_garbage_disturbs_no_heartbeat_and_no_failove
     eventually(lambda: diff(c, "h1", c.address("h2"))[0] == 0, "the channel works when the flood is over")
 
 
-def test_one_that_connects_and_says_nothing_is_closed(cluster):
-    """From a node's own address, as a program beside svipd there could."""
-    c = cluster
+def test_one_that_connects_and_says_nothing_is_closed(make_cluster):
+    """From a node's own address. Its svipd starts later, because it would use one of the two connections that a node may have."""
+    c = make_cluster(start=False)
+    c.start(svipd=False)
+    for name in "h1", "h2":
+        c.start_svipd(name)
+    c.wait_holder("h1")
     with netns.inside(c.hosts["h3"].ns):
         held = [socket.create_connection((c.address("h1"), HEARTBEAT_PORT), 5) for _ in range(2)]
         with pytest.raises(ConnectionResetError):  # by recv(), or by connect() itself
@@ -229,6 +233,7 @@ def test_one_that_connects_and_says_nothing_is_closed(cluster):
         assert len(challenge) == 48 and challenge[:5] == b"SVCH\x01"
         assert s.recv(100) == b""
         s.close()
+    c.start_svipd("h3")
     assert diff(c, "h3", c.address("h1"))[0] == 0
 
 
