@@ -66,7 +66,7 @@ def test_what_is_wrong_in_the_file_is_named_with_the_line_to_write(make_cluster)
         (good.replace('vip "mymaster"', 'vip "master"'), "unknown-master", "no master called master", "SENTINEL MASTERS"),
         (good.replace(":26379", ":6379"), "no-sentinel", "10.77.0.11:6379 is a Redis", '"10.77.0.11:26379"'),
         (good.replace(interface, 'interface = "eht0"'), "no-interface", "no interface eht0 on this host; there are eth0", interface),
-        (good.replace(', "10.77.0.13" }\nkey', " }\nkey"), "stranger", "may promote 10.77.0.13:6379", 'add "10.77.0.13" to `nodes`'),
+        (good.replace(', "10.77.0.13" }\nkey', " }\nkey"), "stranger", "may promote 10.77.0.13:6379", '`nodes` should have "10.77.0.13"'),
         (c.config(sentinel_password_file=key), "sentinel-password", "10.77.0.11:26379 has no password", "sentinel-password-file"),
         (c.config(redis_password_file=key), "redis-password", "10.77.0.11:6379 has no password", "redis-password-file"),
     ]
