@@ -275,10 +275,6 @@ def read_offset(host):
     return int(re.search(r"offset:(\d+)", said)[1])
 
 
-def read_saved_epoch(host):
-    return int(host.sh("grep '^sentinel config-epoch mymaster ' /etc/$R/sentinel.conf").split()[-1])
-
-
 def choose_as_printed(up, replicas, lost_data):
     """Step 2, for an operator who knows the last holder's replicas, and who has lost data."""
     NO_MASTER.quote("Choose the host that had the VIP last, unless it is gone or has lost data")
@@ -313,7 +309,7 @@ def appoint_a_master(c, up, keys, replicas=(), lost_data=None, down=None):
         for host in up:
             host.follows("No Redis is a master", own=own)
         # Until svipd has seen the new epoch, the lease of the previous round can still serve a client.
-        epoch = max(read_saved_epoch(host) for host in up)
+        epoch = c.epoch()
         eventually(lambda: c.instance(chosen.name)["epoch"] >= epoch, "svipd sees the new epoch")
         assert served(c, *keys) == chosen.name
     NO_MASTER.quote("(#bring-back-a-host-that-was-off)")
