@@ -41,8 +41,10 @@ link_server()
 		    die "$1/bin/$program does not run: install Redis or Valkey there, as with \"make install PREFIX=$1\""
 		ln -s "$(realpath "$1/bin")/$program" "$links/"
 	done
-	# That of Redis 6.2 has no option --version.
-	ln -s "$(realpath "$1/bin")/$family-check-aof" "$links/"
+	# The checkers of Redis 6.2 have no option --version.
+	for program in "$family-check-aof" "$family-check-rdb"; do
+		ln -s "$(realpath "$1/bin")/$program" "$links/"
+	done
 }
 
 # fetch_server PACKAGE: installs it unless it is there, and sets "prefix" to its directory.
